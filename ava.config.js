@@ -14,7 +14,11 @@ const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 
 /** scripts/run-tests.ts sets JUNO_TESTS, after scripts/warm-cache.ts has written the bundles. */
 const isCheck = process.env.JUNO_TESTS !== undefined;
-const hooks = ["test/loading/quick-imports.cjs", ...(isCheck ? ["test/loading/use-bundles.cjs"] : [])];
+const hooks = [
+  "test/loading/quick-imports.cjs",
+  ...(isCheck ? ["test/loading/use-bundles.cjs"] : []),
+  ...(process.env.TEST_OTHER_MACHINE ? ["test/loading/other-machine.cjs"] : []),
+];
 
 /** Test files and the processes that they start load faster with these. scripts/warm-cache.ts fills the cache. */
 const environmentVariables = {

@@ -18,6 +18,7 @@ import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
 import { collectAnswers } from "./applier/collect-answers.ts";
+import { createComparisons, disagreementOf } from "./applier/disagreement.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
 import { expiryDefault } from "./applier/expire-results.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
@@ -66,7 +67,7 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     pace: createPace(),
     reports: new Map(),
     tree: restored?.tree,
-    differing: new Map(),
+    comparisons: createComparisons(),
     lastToReport: appliedIndex,
     isTimeWanted: false,
     expiry,
@@ -138,7 +139,7 @@ function answer(state: State): Post[] {
 }
 
 /** Summary for `juno status`. It is read twice a second, so its cost must not depend on the size of the state. */
-export function describe({ appliedIndex, checkpoints, results, io }: State): object {
+export function describe({ appliedIndex, checkpoints, comparisons, results, io }: State): object {
   const { sameAt: checkpointIndex, own } = checkpoints;
   const agreed = own.find(({ index }) => index === checkpointIndex);
   const checkpointHash = agreed === undefined ? "" : Buffer.from(agreed.hash, "latin1").toString("hex");
@@ -147,5 +148,13 @@ export function describe({ appliedIndex, checkpoints, results, io }: State): obj
     checkpointBytes: checkpoints.shared.size,
     nextCheckpointIndex: checkpoints.next,
   };
-  return { appliedIndex, checkpointIndex, checkpointHash, storage, quotas: io.machine.fullestClients?.() ?? [] };
+  const disagreement = disagreementOf(comparisons);
+  return {
+    appliedIndex,
+    checkpointIndex,
+    checkpointHash,
+    storage,
+    ...(disagreement && { disagreement }),
+    quotas: io.machine.fullestClients?.() ?? [],
+  };
 }

@@ -2,13 +2,15 @@
  * Commit tracker: makes certificates from votes.
  *
  * In    `vote` from receiver (others' AERs and CVs) and from sender (this node's own); `committedUpTo` from consensus;
- *       `configured` from receiver and sender
+ *       `certificate` from receiver; `configured` from receiver and sender
  * Out   `replicated`, `committed`, `configured` to consensus; `certified` to receiver; `write` of evidence to log
  * Owns  the votes on each point above the commit index
  * Rule  docs/internals/replication.md, Certify, Commit
  */
 import {
+  type Counted,
   count,
+  countCertificate,
   createEvidenceBook,
   type EvidenceBook,
   forgetCommitted,
@@ -18,7 +20,7 @@ import { statementBytes } from "../wire/certificate.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { encodeEnvelope } from "../wire/envelope.ts";
 import { quorumOf } from "../wire/quorum.ts";
-import type { Configuration, Digest, LogIndex, PointVote, Signature } from "../wire/types.ts";
+import type { Certificate, Configuration, Digest, LogIndex, PointVote, Signature } from "../wire/types.ts";
 import { type Configured, createRound, isComplete, type Round } from "./configured.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
@@ -32,6 +34,8 @@ export type Mail =
       readonly vote: PointVote;
       readonly signature: Signature;
     }
+  /** A leader has made it, and all its signatures are valid. */
+  | { readonly kind: "certificate"; readonly of: VoteKind; readonly certificate: Certificate }
   | { readonly kind: "committedUpTo"; readonly index: LogIndex }
   | Configured;
 
@@ -58,6 +62,12 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       // Between two configurations, nobody can tell for which one a vote is. Votes are repeated.
       if (state.round.count > 0) return [];
       return countVote(state, mail.of, mail.vote, mail.signature);
+    case "certificate":
+      if (state.round.count > 0) return [];
+      tally(state.counters, "certificates received");
+      return countCertificate(state.book, mail.of, mail.certificate).flatMap((counted) =>
+        postsOf(state, mail.of, counted),
+      );
     case "committedUpTo":
       forgetCommitted(state.book, mail.index);
       return [];
@@ -73,7 +83,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
 
 function countVote(state: State, of: VoteKind, vote: PointVote, signature: Signature): readonly Post[] {
   tally(state.counters, of === "replication" ? "AERs" : "CVs");
-  const counted = count(state.book, of, vote, signature);
+  return postsOf(state, of, count(state.book, of, vote, signature));
+}
+
+function postsOf(state: State, of: VoteKind, counted: Counted): readonly Post[] {
   switch (counted.kind) {
     case "counted":
       return [];
@@ -88,6 +101,7 @@ function countVote(state: State, of: VoteKind, vote: PointVote, signature: Signa
     }
     case "conflict": {
       tally(state.counters, "equivocations");
+      const { vote } = counted.first;
       const frames = [counted.first, counted.second].map((said) => {
         const statement = { kind: of, certificate: { ...said.vote, endorsements: [] } } as const;
         return encodeEnvelope(statementBytes(state.id, statement, vote.node), said.signature);

@@ -12,13 +12,20 @@
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
-import { isGathering } from "../consensus/lead.ts";
+import { idleTicks } from "../consensus/idle.ts";
 import { enterNext } from "../consensus/next-core.ts";
-import { restoreCommitted } from "../consensus/pacing/command-pool.ts";
+import { isGathering } from "../consensus/pacing/batching.ts";
+import { declareWork, restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
 import { forgottenIn } from "../consensus/rolled-back.ts";
-import { type State as Core, type Config as CoreConfig, commitIndexOf, createState } from "../consensus/state.ts";
+import {
+  type State as Core,
+  type Config as CoreConfig,
+  commitIndexOf,
+  createState,
+  leaderOf,
+} from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
 import { lastIndex } from "../consensus/tail.ts";
 import { markUsed } from "../consensus/used-requests.ts";
@@ -50,6 +57,8 @@ export type Mail =
     }
   /** From applier, if it starts from a checkpoint: the requests that took effect before it, which are not replayed. */
   | { readonly kind: "restored"; readonly clients: readonly (readonly [ClientId, RequestWindow])[] }
+  /** From applier: the microseconds that the application in force declares for each command. */
+  | { readonly kind: "declared"; readonly work: number }
   /** From the receiver of a standby: the nodes that have a link to it. */
   | { readonly kind: "reachedBy"; readonly nodes: readonly NodeId[] }
   /** From receiver: a client waits for the reader to send the entry at `index`. */
@@ -107,6 +116,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
   if (mail.kind === "restored") {
     for (const [client, window] of mail.clients) restoreCommitted(state.core.pool, client, window);
+    return [];
+  }
+  if (mail.kind === "declared") {
+    declareWork(state.core.pool, mail.work);
     return [];
   }
   if (mail.kind === "reachedBy") {
@@ -170,9 +183,9 @@ function recentHandOvers({ handOvers, core }: State): number[] {
   return handOvers.filter((tick) => core.tick - tick < recentTimeouts * core.config.electionTimeoutTicksMin);
 }
 
-function leaderOf({ role, config }: Core): NodeId | undefined {
-  if (role.kind === "leader") return config.self;
-  return role.kind === "follower" ? role.leader : undefined;
+/** The number of coming ticks that lead to no mail. */
+export function quietTicks({ core, held }: State): number {
+  return held.writes.length > 0 ? 0 : idleTicks(core);
 }
 
 /** Removes and returns the writes that wait, as mail to the log; to be called when the node stops, too. */

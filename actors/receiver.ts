@@ -188,7 +188,13 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     default:
       return unreachable(mail);
   }
-  return [...hintsNews(state), ...aheadNews(state), ...reachNews(state), ...startBatches(state)];
+  return [
+    ...hintsNews(state),
+    ...greetingNews(state),
+    ...aheadNews(state),
+    ...reachNews(state),
+    ...startBatches(state),
+  ];
 }
 
 function onClosed({ clients, lanes, peers }: State, connection: number): readonly Post[] {
@@ -246,6 +252,17 @@ function reachNews({ peers, members }: State): readonly Post[] {
   peers.isReachChanged = false;
   const nodes = [...peers.byConnection.values()].flatMap(({ node, greeted }) => (greeted ? [node] : []));
   return [{ to: "consensus", mail: { kind: "reachedBy", nodes } }];
+}
+
+/** Tells consensus which peers have connected, and how they vote. */
+function greetingNews({ peers: { greetings } }: State): readonly Post[] {
+  if (greetings.size === 0) return [];
+  const greeted = [...greetings];
+  greetings.clear();
+  return greeted.map(([node, throughLeaderFrom]) => ({
+    to: "consensus",
+    mail: { kind: "greeted", node, throughLeaderFrom },
+  }));
 }
 
 /** Tells the sender which peers want hints. */

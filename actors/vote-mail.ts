@@ -2,8 +2,10 @@
  * The actor that gets each message of a validator: other nodes' messages come from the receiver, this node's own from
  * the sender.
  */
+import { passedCertificateIn } from "../wire/certificate.ts";
 import type { Opened } from "../wire/envelope.ts";
 import type { Post } from "./mailbox.ts";
+import { detach } from "./receiver/detach.ts";
 
 type Signed = Pick<Opened, "body" | "signature">;
 
@@ -36,6 +38,12 @@ export function mailOfPeer(signed: Signed): Post | undefined {
       return { to: "consensus", mail: { kind: "requestVote", value: body.value } };
     case "syncRequest":
       return { to: "consensus", mail: { kind: "syncRequest", value: body.value } };
+    case "syncResponse": {
+      const end = passedCertificateIn(body);
+      return (
+        end && { to: "commit-tracker", mail: { kind: "certificate", of: end.$case, certificate: detach(end.value) } }
+      );
+    }
     default:
       return mailOfVote(signed);
   }

@@ -7,18 +7,18 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { balancedTimes, type TransfersJob, type TransferTimes } from "./harness/against-transfers.ts";
 import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import type { WorkloadFlags } from "./harness/flags.ts";
 import { isCheckout, moduleFile, ownRoot } from "./harness/installation.ts";
-import { measureFlood, measureOneByOne, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
+import { measureFlood, measureOneByOne, type Target, warmUpCommands } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
 import { hasMoney } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { commitOf } from "./harness/setup.ts";
 import { busiestDuring, serialThreads, threadsObstacle } from "./harness/thread-times.ts";
-import { warmUpTransfers } from "./harness/transfers.ts";
 import { demoOf, settingsOf, type Workload, workloadOf } from "./harness/workloads.ts";
+import { balancedTimes, type TransfersJob, type TransferTimes } from "./parts/against-transfers.ts";
+import { warmUpTransfers } from "./parts/transfers.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
@@ -53,7 +53,7 @@ const quick = {
   warmUpTransfers: 0,
 };
 
-const transfersPart = moduleFile("bench/harness/against-transfers");
+const transfersPart = moduleFile("bench/parts/against-transfers");
 
 export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", headline: /./, measure, pictures };
 
@@ -104,7 +104,10 @@ async function measureClusters(
   // In turn as well: otherwise the cluster that warms up last answers a few percent faster.
   for (let part = 0; part < warmUpParts && sizes.warmUp > 0; part++) {
     for (const one of session.random.shuffled([ours, theirs])) {
-      await warmUp(one, sizes.warmUp / warmUpParts);
+      // Both versions get the same work, most of it in batches, which take less time.
+      const quarter = sizes.warmUp / warmUpParts / 4;
+      await measureFlood(one, { batched: true, count: 3 * quarter });
+      await measureFlood(one, { batched: false, count: quarter });
       if (isDemo) await measureOneByOne(one, sizes.warmUpAlone / warmUpParts);
     }
   }

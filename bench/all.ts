@@ -1,4 +1,5 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about an hour and a quarter on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 45 minutes on two cores. */
+
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
@@ -21,12 +22,22 @@ import { throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
+/** The length of each measurement. Starts and warm-ups take half of the total time, whatever this is. */
+const seconds = 3;
+
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
   const chosen: readonly PartName[] = only ?? [
     ...publishedParts,
     ...(against === undefined ? [] : ["against" as const]),
   ];
-  const parts = partsOf(context, { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) }, against);
+  const parts = partsOf(
+    context,
+    { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) },
+    against,
+    only === undefined,
+  );
+  if (only === undefined && !flags.quick)
+    context.process.stderr.write("Estimated duration of all parts: about 45 minutes.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   for (const name of chosen) {
@@ -45,6 +56,7 @@ function partsOf(
   context: Context,
   common: CommonFlags,
   against: string | undefined,
+  maySkip: boolean,
 ): Record<PartName, () => Promise<boolean>> {
   /** `sizes` replace the benchmark's defaults, except in the quick form. */
   const part =
@@ -55,29 +67,34 @@ function partsOf(
     ) =>
     () =>
       // The parser gives a flag that was left out the value undefined.
-      runBenchmark(context, benchmark, common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs });
+      runBenchmark(
+        context,
+        { ...benchmark, maySkip },
+        common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs },
+      );
   const onFour = { ...common, nodes: 4 };
-  // `peers` publishes the latencies at 500 and 1,000 a second.
-  const rates = [100, 300, 700, 1500, 2000, 3000, 4000, 6000, 8000];
+  // The demo warms a cluster up in a third of the time. `peers`, `cores` and `hosts` measure std/money.
+  const demo = { ...common, workload: "demo" };
   return {
-    peers: part(peersBenchmark, common),
+    peers: part(peersBenchmark, common, { seconds }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
-    hosts: part(hostsBenchmark, onFour),
-    cores: part(coresBenchmark, onFour),
-    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 3 }),
-    latency: part(latencyBenchmark, common, { rates, runs: 3 }),
-    flood: part(
-      floodBenchmark,
-      { ...common, batched: false, every: common.quick ? 100 : 2000 },
-      { runs: 1, seconds: 300 },
+    hosts: part(hostsBenchmark, onFour, { seconds }),
+    // A checkpoint of 100,000 accounts would slow down one short measurement and miss the next, which distorts their ratio.
+    cores: part(coresBenchmark, { ...onFour, only: ["validator", "cluster", "pool"] }, { seconds, accounts: 10_000 }),
+    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds }),
+    latency: part(
+      latencyBenchmark,
+      { ...demo, via: ["library", "gateway"] },
+      { rates: [200, 1000, 2500, 4000, 8000, 12_000], seconds },
     ),
-    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
-    history: part(historyBenchmark, common),
+    flood: part(floodBenchmark, { ...demo, open: [1, 16, 256], batched: false, every: 500 }, { seconds }),
+    recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs: 3 }),
+    history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
     gas: part(gasBenchmark, common, { runs: 3 }),
-    scaling: part(scalingBenchmark, { ...common, check: true }, { runs: 1, fewChecks: true }),
+    scaling: part(scalingBenchmark, { ...common, check: false }, { runs: 1 }),
   };
 }

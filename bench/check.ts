@@ -2,9 +2,9 @@
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { stepsMax } from "../deals/limits.ts";
+import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./check/judge.ts";
+import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
-import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./harness/judge.ts";
-import { quickGroups, ratioGroups } from "./harness/ratios/groups.ts";
 import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
 import { placement, readSetup, setupLine } from "./harness/setup.ts";
 import type { Measured } from "./report/run-file.ts";

@@ -1,4 +1,5 @@
 /** `juno bench cluster`: drives a running cluster as the clients whose configurations it gets. Its commands stay in that ledger. */
+
 import { statSync } from "node:fs";
 import { confirm } from "../cli/confirm.ts";
 import { type Context, fail } from "../cli/context.ts";
@@ -8,10 +9,11 @@ import { readClientConfig } from "../config/client-config.ts";
 import { findMembers } from "../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { readClientIdentity } from "../config/identity.ts";
-import { mustHave } from "./harness/bench-cluster.ts";
+import { mustHave, requireOpenFiles } from "./harness/bench-cluster.ts";
+import { floodSecondsOf, startSecondsOf } from "./harness/durations.ts";
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
-import { extentsOf, floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
-import { commandsSent, measureFromOutside, type OutsideSizes } from "./harness/measure-from-outside.ts";
+import { floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
+import { commandsSent, measureFromOutside, type OutsideSizes, outsideFloods } from "./harness/measure-from-outside.ts";
 import { ownerOf } from "./harness/money-accounts.ts";
 import { readNodeSettings } from "./harness/node-settings.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
@@ -25,7 +27,7 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
-import { latencyBenchmark, latencyNotes, latencyTable, measureWays, warmUpSeconds } from "./latency.ts";
+import { latencyBenchmark, latencyNotes, latencyTable, measureWay, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -50,9 +52,9 @@ type Plan = {
   readonly steady: { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number } | undefined;
 };
 
-/** `warmUp` commands come before floods of a fixed number. */
-const full = { alone: 100, runs: 3, warmUp: 10_000 };
-const quick = { alone: 10, runs: 1, warmUp: 0 };
+/** Numbers of commands, not times: they stay in the ledger, however fast the cluster is. */
+const full = { commands: 5000, alone: 100, runs: 3, warmUp: 10_000 };
+const quick = { commands: 200, alone: 10, runs: 1, warmUp: 0 };
 const answerWithinMs = 15_000;
 
 export const clusterReport: Omit<Benchmark<ClusterFlags>, "measure"> = {
@@ -95,12 +97,16 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
   const { keys = given.length } = flags;
   if (keys > given.length) throw new Error(`--keys ${keys}: only ${given.length} clients are given; name more`);
   const base = flags.quick ? quick : full;
-  const { rates, open, batch, runs = base.runs, commands } = flags;
   const {
-    measured: { seconds },
-    warmUp,
-  } = extentsOf(flags);
-  if (rates !== undefined && (commands ?? open ?? batch ?? flags.warmUp) !== undefined)
+    rates,
+    open,
+    batch,
+    runs = base.runs,
+    seconds,
+    commands = seconds === undefined ? base.commands : undefined,
+  } = flags;
+  const warmUpSeconds = flags.warmUp ?? (commands === undefined ? Math.min(seconds ?? 0, floodSeconds) : undefined);
+  if (rates !== undefined && (flags.commands ?? open ?? batch ?? flags.warmUp) !== undefined)
     throw new Error("--rates sends single commands for a time; leave out --commands, --open, --batch and --warm-up");
   const first = at(configs, 0);
   const names = configs.map(({ client }) => client.genesis);
@@ -114,7 +120,7 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     workload: workloadOf({ ...flags, keys }),
     sizes: {
       alone: base.alone,
-      ...(warmUp.seconds === undefined ? { warmUp: base.warmUp } : { warmUpSeconds: warmUp.seconds }),
+      ...(warmUpSeconds === undefined ? { warmUp: base.warmUp } : { warmUpSeconds }),
       runs,
       ...(commands && { commands }),
       ...(seconds && { seconds }),
@@ -123,7 +129,7 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     },
     steady: rates && {
       rates: rates.toSorted((a, b) => a - b),
-      seconds: seconds ?? floodSeconds,
+      seconds: seconds ?? (flags.quick ? 1 : floodSeconds),
       runs,
     },
   };
@@ -156,6 +162,13 @@ function announcement({ name, urls, workload, sizes, steady }: Plan): string {
 }
 
 async function measurePlan({ files, name, urls, workload, sizes, steady }: Plan, session: Session): Promise<Measured> {
+  const size = { nodes: urls.length, workload };
+  requireOpenFiles({ ...size, clients: files.length });
+  const settings = { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) };
+  const runSeconds = steady
+    ? steady.rates.length * (steady.seconds + warmUpSeconds)
+    : floodSecondsOf(size, Object.values(outsideFloods(sizes)));
+  session.plan(settings, startSecondsOf(size) + (sizes.warmUpSeconds ?? 0) + sizes.runs * runSeconds);
   await using opened = new AsyncDisposableStack();
   const senders: Sender[] = [];
   for (const file of files) {
@@ -173,14 +186,19 @@ async function measurePlan({ files, name, urls, workload, sizes, steady }: Plan,
   const driver = await startDriver(senders, workload, session);
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
   const target = { driver, signal: session.signal, cpuMs: async () => 0 };
-  if (steady) await measureWays([{ via: "library", target }], steady, { rows, samples, label: "" }, session);
+  const tried: number[] = [];
+  if (steady)
+    for (let run = 1; run <= steady.runs; run++)
+      await measureWay({ via: "library", target }, { ...steady, run, tried }, { rows, samples, label: "" }, session);
   else await measureFromOutside(driver, sizes, session, (run) => session.say(`run ${run} of ${sizes.runs}`), rows);
   const notes = [
     "processor, cores and version are those of the clients' machine.",
-    ...(steady ? latencyNotes(rows, ["library"]) : generatorNotes(rows)),
+    "the warm-up is short, since its commands stay in the ledger: nodes that have just started are still cold.",
+    ...(steady ? latencyNotes(rows, ["library"]) : []),
+    ...generatorNotes(rows),
   ];
   return {
-    settings: { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) },
+    settings,
     rows,
     samples,
     errors: [],

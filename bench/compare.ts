@@ -1,10 +1,12 @@
 /** `juno bench compare BEFORE AFTER`: shows two runs of one benchmark side by side, and which figures differ by more than chance. */
+
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
+import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";
 import type { Summary } from "./report/series.ts";
@@ -112,11 +114,9 @@ export function renderComparison(before: RunFile, after: RunFile): string {
     apart === undefined ? "cannot tell" : apart ? "apart" : "",
     a.unit,
   ]);
-  const differing = sameNeeded.filter((fact) => before.setup[fact] !== after.setup[fact]);
-  const warnings = differing.map(
-    (fact) => `Warning: ${fact} differs: ${before.setup[fact]} before, ${after.setup[fact]} after`,
-  );
-  if (JSON.stringify(before.settings) !== JSON.stringify(after.settings)) warnings.push("Warning: the settings differ");
+  const warnings = differencesOf(before, after).map((difference) => `Warning: ${difference}`);
+  for (const [name, run] of Object.entries({ before, after }))
+    warnings.push(...warningsOf(run).map((warning) => `The run ${name}: ${warning}`));
   for (const [name, { errors }] of Object.entries({ before, after }))
     if (errors.length > 0) warnings.push(`Warning: the run ${name} is incomplete: ${errors[0]}`);
   if (compared.some(({ apart }) => apart === undefined))
@@ -132,6 +132,29 @@ export function renderComparison(before: RunFile, after: RunFile): string {
     "Runs at different times also differ by the machine's other load; `juno bench against` measures two versions in one run.",
     "",
   ].join("\n");
+}
+
+/** The time for a sync varies by less than this factor on one disk. */
+const syncFactorMax = 2;
+
+function differencesOf(before: RunFile, after: RunFile): string[] {
+  const first = comparedFactsOf(before);
+  const second = comparedFactsOf(after);
+  const syncs = [before, after].map(({ setup }) => setup.syncMs ?? Number.NaN);
+  const isSyncAlike = Math.max(...syncs) <= syncFactorMax * Math.min(...syncs);
+  return Object.keys({ ...first, ...second })
+    .filter((name) => first[name] !== second[name] && !(name === "sync" && isSyncAlike))
+    .map((name) => `${name} differs: ${first[name] ?? "not given"} before, ${second[name] ?? "not given"} after`);
+}
+
+function comparedFactsOf(run: RunFile): Record<string, string | undefined> {
+  const { set = [], flags: _, ...settings } = run.settings;
+  return Object.fromEntries([
+    ...sameNeeded.map((fact) => [fact, String(run.setup[fact])]),
+    ...Object.entries(factsOf(run)),
+    ...Object.entries(settings).map(([name, value]) => [`the setting ${name}`, String(value)]),
+    ...[set].flat().map((text) => `the setting ${text}`.split("=")),
+  ]);
 }
 
 function keyOf({ metric, series, xName, x, unit }: Summary): string {

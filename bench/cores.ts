@@ -1,25 +1,40 @@
 /**
  * `juno bench cores`: one validator, a whole cluster and the verifier pool on 1 to all cores. Nodes stay warm while their CPU mask
- * alternates. Each thread's time for a command gives the ceiling for any number of cores.
+ * alternates. Each thread's time for a command gives the ceiling for any number of cores. Where masks cannot be set, as on macOS,
+ * the number of verifying threads varies instead.
  */
 
+import { availableParallelism } from "node:os";
 import { layouts } from "../config/layouts.ts";
+import { timeoutScaleFor } from "../config/shared-processors.ts";
 import type { EngineName } from "../pools/engine.ts";
+import {
+  aboveIdealNotes,
+  limitNotes,
+  pictures,
+  rowsOf,
+  threadRows,
+  threadsName,
+  validatorSeries,
+} from "./cores/figures.ts";
 import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./harness/cores-part.ts";
 import { coreCounts, setMask, usableProcessors } from "./harness/cpu-mask.ts";
+import { floodSecondsOf } from "./harness/durations.ts";
 import { type CoresPart, coresPartNames, type ExtentFlags, type WorkloadFlags } from "./harness/flags.ts";
+import { equalFloods } from "./harness/flood-entrant.ts";
+import type { Flood } from "./harness/generator.ts";
 import { moduleFile } from "./harness/installation.ts";
-import { busyMetric, type Extents, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
+import { busyMetric, type Extents, extentsOf } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
+import { observe } from "./harness/observe.ts";
 import { presignedGenerator } from "./harness/presigned.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { type SweptCluster, withVariant } from "./harness/sweep.ts";
-import { busiestDuring, serialThreads, type ThreadTimes } from "./harness/thread-times.ts";
+import type { SweptCluster } from "./harness/sweep.ts";
+import { type Entrant, estimatedSeconds, inTurns, takeTurns } from "./harness/take-turns.ts";
+import { busiestDuring, threadsObstacle } from "./harness/thread-times.ts";
 import { settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
-import { barPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
-import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row, type Summary, summarize } from "./report/series.ts";
-import { threadNames } from "./scaling/model.ts";
+import type { Measured } from "./report/run-file.ts";
+import { labelled, type Row, summarize } from "./report/series.ts";
 
 export type CoresFlags = CommonFlags &
   WorkloadFlags &
@@ -32,18 +47,17 @@ export type CoresFlags = CommonFlags &
 
 type Plan = {
   readonly flags: CoresFlags;
-  readonly processors: readonly number[];
+  /** Undefined where masks cannot be set. */
+  readonly processors: readonly number[] | undefined;
   readonly counts: readonly number[];
   readonly runs: number;
   readonly extents: Extents;
   readonly rows: Row[];
+  readonly addRates: (count: number, run: number, figures: readonly CoresFigure[]) => void;
 };
 
 /** With more processors, one is kept for the validator's load generator. */
 const sharedProcessorsMax = 4;
-const validatorSeries = "one validator";
-const threadMetric = "time of a thread";
-const shareMetric = "share of a thread";
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
 const part = moduleFile("bench/harness/cores-part");
@@ -55,49 +69,82 @@ export const coresBenchmark: Benchmark<CoresFlags> = {
   pictures,
 };
 
-async function measure(flags: CoresFlags, session: Session): Promise<Measured | undefined> {
+async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const usable = usableProcessors();
-  if (!usable.ok) {
-    session.say(`cores: skipped, since ${usable.reason}`);
-    return undefined;
-  }
-  const processors = usable.value;
-  const counts = flags.cores ?? coreCounts(processors.length - (processors.length > sharedProcessorsMax ? 1 : 0));
-  const tooMany = counts.find((count) => count > processors.length);
+  const processors = usable.ok ? usable.value : undefined;
+  // This follows a container's quota, while the mask lists all processors of its host.
+  const cores = availableParallelism();
+  const fixedThreads = usable.ok ? undefined : session.settings.get("verifier.threads")?.map(Number);
+  const counts = flags.cores ?? fixedThreads ?? coreCounts(cores - (cores > sharedProcessorsMax ? 1 : 0));
+  const tooMany = flags.cores?.find((count) => count > cores);
   if (tooMany !== undefined)
-    throw new Error(`--cores ${tooMany}: only ${processors.length} may be used here; ask for that many at most`);
+    throw new Error(`--cores ${tooMany}: only ${cores} may be used here; ask for that many at most`);
   const { nodes, runs = flags.quick ? 1 : 3, only = coresPartNames } = flags;
+  const remarks = [
+    ...(usable.ok
+      ? []
+      : [`this run varies ${threadsName} and layouts on all cores. It cannot choose cores, since ${usable.reason}.`]),
+    ...(cores < (processors?.length ?? 0)
+      ? [`a quota allows only ${cores} of this machine's ${processors?.length} processors.`]
+      : []),
+    ...(only.includes("threads") && threadsObstacle()
+      ? [`the part threads is left out, since ${threadsObstacle()}.`]
+      : []),
+  ];
+  for (const remark of remarks) session.say(`cores: ${remark}`);
+  const varied = usable.ok ? "cores" : threadsName;
+  const rates = session.keptRows();
   const [workload, extents, rows] = [workloadOf(flags), extentsOf(flags), session.keptRows()];
-  const parts = { validator: measureValidator, cluster: measureCluster, pool: measurePool, threads: measureThreads };
-  for (const name of only) await parts[name]({ flags, processors, counts, runs, extents, rows }, session);
-  if (rows.length === 0) throw new Error("these parts do not apply to this workload or layout; leave out --only");
+  const plan = {
+    flags,
+    processors,
+    counts,
+    runs,
+    extents,
+    rows,
+    addRates: rateRecorder(rates, varied, { counts, runs }, session),
+  };
+  const parts = { validator: validatorEntrants, cluster: clusterEntrants, pool: () => [], threads: threadsEntrants };
+  const chosen = only.map((name) => ({ name, entrants: parts[name](plan, session) }));
+  const turns = { entrants: chosen.flatMap(({ entrants }) => entrants), runs, warmUp: extents.warmUp };
+  const hasPool = only.includes("pool");
+  if (turns.entrants.length === 0 && !hasPool)
+    throw new Error("these parts do not apply to this workload, layout or system; leave out --only");
   const validatorLoad = workloadTitle(settingsOf(validatorWorkload(flags)));
   const settings = {
     ...settingsOf(only.join() === "validator" ? validatorWorkload(flags) : workload),
     validatorLoad,
     nodes: only.join() === "validator" ? 1 : nodes,
     cores: counts,
+    varied,
     only,
     runs,
     ...extents.settings,
   };
-  const feeder = Math.max(...counts) < processors.length ? "runs on other cores" : "shares its cores";
+  session.plan(
+    settings,
+    estimatedSeconds(turns, session) + (hasPool ? runs * counts.length * 2 * (poolSecondsOf(plan) + 2) : 0),
+  );
+  await takeTurns(turns, session);
+  if (hasPool) await measurePool(plan, session);
+  const feeder = usable.ok && Math.max(...counts) < cores ? "runs on other cores" : "shares its cores";
   const notes = {
     validator: `the one validator gets commands that were signed beforehand; their sender ${feeder}.`,
     cluster: "a cluster's nodes and clients share the cores of each measurement.",
     pool: "independent processes check the same signatures as the pool, one process on each core: their sum is what the machine allows.",
     threads: "a cluster's threads are those of the layout spread, each on the node where it is busiest.",
   };
+  const measuredParts = chosen.filter(({ name, entrants }) => name === "pool" || entrants.length > 0);
   return {
     settings,
-    rows,
+    rows: [...rates, ...rows],
     samples: [],
     errors: [],
     notes: [
-      ...only.map((name) => notes[name]),
+      ...remarks,
+      ...measuredParts.map(({ name }) => notes[name]),
       ...limitNotes(rows),
-      ...aboveIdealNotes(summarize(rows)),
-      ...generatorNotes(rows),
+      ...aboveIdealNotes(summarize(rates)),
     ],
   };
 }
@@ -113,174 +160,166 @@ function layoutsOf({ settings }: Session): readonly string[] {
   return settings.get("threads.layout") ?? layouts;
 }
 
-async function measureValidator(plan: Plan, session: Session): Promise<void> {
-  const { flags, processors, counts, extents, rows } = plan;
-  if (flags.workload === "balances") return;
-  const spare = processors.slice(Math.max(...counts));
-  const use = { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator };
-  for (const layout of layoutsOf(session)) {
-    const series = `${validatorSeries}, ${layout}`;
-    await withVariant(
-      { label: "", nodes: 1, set: [...session.set, `threads.layout=${layout}`] },
-      use,
-      session,
-      async (cluster) => {
-        await measureFlood(cluster, { batched: true, ...extents.warmUp });
-        await inTurn(plan, session, async (mask, run) => {
-          using _moved = moveTo(cluster, mask, spare.length > 0 ? spare : mask, plan);
-          const { result, us } = await busiestDuring(cluster.pids, () =>
-            measureFlood(cluster, { batched: true, ...extents.measured }),
-          );
-          if (mask.length === Math.max(...counts)) {
-            rows.push(busyRow(series, mask.length, run, result.busy));
-            if (layout === "spread") rows.push(...threadRows({ series: validatorSeries, run }, us, result.commands));
-          }
-          return [{ series, unit: "commands/s", value: result.commandsPerSecond }];
-        });
-      },
-    );
-  }
-}
-
-function busyRow(series: string, cores: number, run: number, busy: number): Row {
-  return { series, xName: "cores", x: cores, run, metric: busyMetric, unit: "%", value: 100 * busy };
-}
-
-const batchings = [
-  [true, "client batching"],
-  [false, "leader batching"],
-] as const;
-
-function withWarmCluster(
-  { flags, extents }: Plan,
+/** Keeps the rates in `rows`, with each speed-up as soon as its run has measured the fewest cores. */
+function rateRecorder(
+  rows: Row[],
+  xName: string,
+  { counts, runs }: Pick<Plan, "counts" | "runs">,
   session: Session,
-  more: readonly string[],
-  work: (cluster: SweptCluster) => Promise<void>,
-): Promise<void> {
-  const variant = { label: "", nodes: flags.nodes, set: [...session.set, ...more] };
-  return withVariant(variant, { ...flags, workload: workloadOf(flags) }, session, async (cluster) => {
-    for (const [batched] of batchings) await measureFlood(cluster, { batched, ...extents.warmUp });
-    await work(cluster);
+): Plan["addRates"] {
+  const byRun = Array.from(
+    { length: runs },
+    () => new Map(counts.map((count): [number, CoresFigure[]] => [count, []])),
+  );
+  return (count, run, figures) => {
+    byRun[run - 1]?.get(count)?.push(...figures);
+    const known = byRun.flatMap((rates, i) => rowsOf(rates, i + 1)).filter(({ value }) => !Number.isNaN(value));
+    rows.splice(0, rows.length, ...known.map((row) => ({ ...row, xName })));
+    session.say(`run ${run} of ${runs}, ${xName} ${count}: ${line(figures)}`);
+  };
+}
+
+type Subject = Pick<Entrant, "name" | "variant" | "use"> & {
+  /** By the name of each way of sending. */
+  readonly floods: Readonly<Record<string, Flood>>;
+  /** Processors for the generator; without any, it shares those of the nodes. */
+  readonly spare: readonly number[];
+  /** Whether the times of its threads are recorded. */
+  readonly hasThreadRows: boolean;
+};
+
+/** One cluster whose mask alternates, or else one for each number of verifying threads. */
+function entrantsOf(subject: Subject, plan: Plan, session: Session): Entrant[] {
+  const { name, variant, use, spare } = subject;
+  const { processors, counts, rows } = plan;
+  const xName = processors === undefined ? threadsName : "cores";
+  const measureAt = async (cluster: SweptCluster, count: number, run: number): Promise<void> => {
+    using _moved = processors && moveTo(cluster, processors.slice(0, count), spare, processors);
+    const observable = { ...cluster, ...(processors && { mask: { cores: count, isShared: spare.length === 0 } }) };
+    const pids = subject.hasThreadRows && count === Math.max(...counts) ? cluster.pids : [];
+    for (const [sending, flood] of Object.entries(subject.floods)) {
+      const series = labelled(name, sending);
+      const { result, us } = await busiestDuring(pids, () =>
+        observe(observable, flood, `${series}, ${xName}=${count}`, session.journal),
+      );
+      plan.addRates(count, run, [{ series, unit: "commands/s", value: result.commandsPerSecond }]);
+      rows.push({ series, xName, x: count, run, metric: busyMetric, unit: "%", value: 100 * result.busy });
+      if (pids.length > 0) rows.push(...threadRows({ series: validatorSeries, run }, us, result.commands));
+    }
+  };
+  const floods = Object.values(subject.floods);
+  const measureEach =
+    (some: readonly number[]): Entrant["measure"] =>
+    async (cluster, run) => {
+      // A node's work during a pause for signing would count towards a flood, and the machine's speed could change between two that are compared.
+      for (const generator of cluster.generators) await generator.prepare?.(some.flatMap(() => floods));
+      for (const count of session.random.shuffled(some)) await measureAt(cluster, count, run);
+    };
+  // Signing beforehand takes about as long as the flood.
+  const seconds = floodSecondsOf({ ...variant, ...use }, floods) * (use.feed === undefined ? 1 : 2);
+  if (processors === undefined)
+    return counts.map((threads) => ({
+      name: `${name}, ${xName}=${threads}`,
+      variant,
+      use: { ...use, threads },
+      floods,
+      turnSeconds: seconds,
+      measure: measureEach([threads]),
+    }));
+  return [{ name, variant, use, floods, turnSeconds: counts.length * seconds, measure: measureEach(counts) }];
+}
+
+function validatorEntrants(plan: Plan, session: Session): Entrant[] {
+  const { flags, processors = [], counts, extents } = plan;
+  if (flags.workload === "balances") return [];
+  return layoutsOf(session).flatMap((layout) => {
+    const subject: Subject = {
+      name: `${validatorSeries}, ${layout}`,
+      variant: { label: "", nodes: 1, set: [...session.set, `threads.layout=${layout}`] },
+      use: { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator },
+      floods: { "": { batched: true, ...extents.measured } },
+      spare: processors.slice(Math.max(...counts), availableParallelism()),
+      hasThreadRows: layout === "spread" && threadsObstacle() === undefined,
+    };
+    return entrantsOf(subject, plan, session);
   });
 }
 
-function measureCluster(plan: Plan, session: Session): Promise<void> {
-  return withWarmCluster(plan, session, [], (cluster) =>
-    inTurn(plan, session, async (mask, run) => {
-      using _moved = moveTo(cluster, mask, mask, plan);
-      const figures: CoresFigure[] = [];
-      for (const [batched, name] of batchings) {
-        const { commandsPerSecond, busy } = await measureFlood(cluster, { batched, ...plan.extents.measured });
-        const series = `${plan.flags.nodes} nodes, ${name}`;
-        figures.push({ series, unit: "commands/s", value: commandsPerSecond });
-        plan.rows.push(busyRow(series, mask.length, run, busy));
-      }
-      return figures;
-    }),
-  );
+function clusterSubject({ flags, extents }: Plan, set: readonly string[]): Subject {
+  const workload = workloadOf(flags);
+  const { batched, single } = equalFloods(workload, extents.measured);
+  return {
+    name: `${flags.nodes} nodes`,
+    variant: { label: "", nodes: flags.nodes, set },
+    use: { ...flags, workload },
+    floods: { "client batching": batched, "leader batching": single },
+    spare: [],
+    hasThreadRows: false,
+  };
+}
+
+function clusterEntrants(plan: Plan, session: Session): Entrant[] {
+  // With timeouts that suit all cores, commands are late on the fewest. Clients then send copies, whose cost would inflate the speed-up.
+  const scale = timeoutScaleFor(plan.flags.nodes, Math.min(...plan.counts));
+  const isScaled = plan.processors !== undefined && scale > 1 && !session.settings.has("consensus.timeoutScale");
+  const set = isScaled ? [...session.set, `consensus.timeoutScale=${scale}`] : session.set;
+  return entrantsOf(clusterSubject(plan, set), plan, session);
+}
+
+function threadsEntrants(plan: Plan, session: Session): Entrant[] {
+  if (!layoutsOf(session).includes("spread") || threadsObstacle() !== undefined) return [];
+  const { variant, use, floods } = clusterSubject(plan, [...session.set, "threads.layout=spread"]);
+  const name = `${variant.nodes} nodes, spread`;
+  const measureThreads: Entrant["measure"] = async (cluster, run) => {
+    session.say(`run ${run} of ${plan.runs}: a cluster with a thread for each actor`);
+    for (const [series, flood] of Object.entries(floods)) {
+      const { result, us } = await busiestDuring(cluster.pids, () =>
+        observe(cluster, flood, labelled(name, series), session.journal),
+      );
+      plan.rows.push(...threadRows({ series, run }, us, result.commands));
+    }
+  };
+  return [{ name, variant, use, floods: Object.values(floods), measure: measureThreads }];
+}
+
+function poolSecondsOf({ flags, extents }: Plan): number {
+  return extents.measured.seconds ?? (flags.quick ? 1 : 3);
 }
 
 function measurePool(plan: Plan, session: Session): Promise<void> {
   const { engine, signal } = session;
-  const { seconds = plan.flags.quick ? 1 : 3 } = plan.extents.measured;
-  return inTurn(plan, session, async (mask) => [
-    ...(await runOn(mask, { part: "pool", engine, threads: mask.length, seconds }, signal)),
-    ...(await runAlone(mask, engine, seconds, signal)),
-  ]);
-}
-
-async function measureThreads(plan: Plan, session: Session): Promise<void> {
-  if (!layoutsOf(session).includes("spread")) return;
-  session.say("a cluster with a thread for each actor");
-  await withWarmCluster(plan, session, ["threads.layout=spread"], async (cluster) => {
-    for (let run = 1; run <= plan.runs; run++) {
-      for (const [batched, series] of batchings) {
-        const { result, us } = await busiestDuring(cluster.pids, () =>
-          measureFlood(cluster, { batched, ...plan.extents.measured }),
-        );
-        plan.rows.push(...threadRows({ series, run }, us, result.commands));
-      }
-    }
+  const seconds = poolSecondsOf(plan);
+  const pools = plan.counts.map((threads) => ({ name: `${poolSeries} of ${threads}`, threads }));
+  return inTurns(pools, plan.runs, session, async ({ threads }, run) => {
+    const masks = Array.from({ length: threads }, (_, i) => plan.processors?.slice(i, i + 1) ?? []);
+    plan.addRates(threads, run, [
+      ...(await runOn(masks.flat(), { part: "pool", engine, threads, seconds }, signal)),
+      ...(await runAlone(masks, engine, seconds, signal)),
+    ]);
   });
-}
-
-/** Each run visits all numbers of cores, so that a speed-up compares neighbouring measurements. */
-async function inTurn(
-  { processors, counts, runs, rows }: Plan,
-  session: Session,
-  measureOn: (mask: readonly number[], run: number) => Promise<readonly CoresFigure[]>,
-): Promise<void> {
-  for (let run = 1; run <= runs; run++) {
-    const rates = new Map<number, readonly CoresFigure[]>();
-    try {
-      for (const count of session.random.shuffled(counts)) {
-        const figures = await measureOn(processors.slice(0, count), run);
-        rates.set(count, figures);
-        session.say(`run ${run} of ${runs}, ${count} of ${processors.length} cores: ${line(figures)}`);
-      }
-    } finally {
-      // An interrupted run may lack the base of its speed-ups.
-      rows.push(...rowsOf(rates, run).filter(({ metric }) => metric !== "speed-up" || rates.size === counts.length));
-    }
-  }
 }
 
 /** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */
 function moveTo(
   { pids }: SweptCluster,
   mask: readonly number[],
-  own: readonly number[],
-  { processors }: Plan,
+  spare: readonly number[],
+  all: readonly number[],
 ): Disposable {
   for (const pid of pids) setMask(pid, mask);
-  setMask(process.pid, own);
-  return { [Symbol.dispose]: () => setMask(process.pid, processors) };
+  setMask(process.pid, spare.length > 0 ? spare : mask);
+  return { [Symbol.dispose]: () => setMask(process.pid, all) };
 }
 
-/** Each thread's time for a command, its share of all threads' time, and the rate that the busiest serial one allows. */
-export function threadRows(same: Pick<Row, "series" | "run">, us: ThreadTimes, commands: number): Row[] {
-  const total = threadNames.reduce((sum, name) => sum + us[name], 0);
-  const ceiling = (1e6 * commands) / Math.max(...serialThreads.map((name) => us[name]));
-  return [
-    ...threadNames.flatMap((x) => [
-      { ...same, xName: "thread", x, metric: threadMetric, unit: "µs/command", value: us[x] / commands },
-      { ...same, xName: "thread", x, metric: shareMetric, unit: "%", value: (100 * us[x]) / total },
-    ]),
-    { ...same, xName: "layout", x: "spread", metric: "ceiling", unit: "commands/s", value: ceiling },
-  ];
-}
-
-export function limitNotes(rows: readonly Row[]): string[] {
-  const summary = summarize(rows);
-  return ofMetric(summary, "ceiling").map(({ series, median }) => {
-    const shares = ofMetric(summary, shareMetric)
-      .filter((one) => one.series === series)
-      .sort((a, b) => b.median - a.median);
-    const limit = shares.find(({ x }) => serialThreads.some((name) => name === x));
-    const verifiers = Math.ceil((shares.find(({ x }) => x === "verifier")?.median ?? 0) / (limit?.median ?? 1));
-    const condition = verifiers > 1 ? `, if verifier.threads is at least ${verifiers}` : "";
-    const all = shares.map((one) => `${one.x} ${Math.round(one.median)} %`).join(", ");
-    return `${series}: the ${limit?.x} thread allows ${Math.round(median).toLocaleString("en")}/s on any number of cores${condition}. Shares: ${all}.`;
-  });
-}
-
-export function aboveIdealNotes(summary: readonly Summary[]): string[] {
-  const speedUps = ofMetric(summary, "speed-up");
-  const fewest = Math.min(...speedUps.map(({ x }) => Number(x)));
-  if (!speedUps.some(({ x, median }) => median > Number(x) / fewest)) return [];
-  return [
-    "a speed-up above the ideal is not scaling: the fewest cores were overloaded, or the machine's speed varied.",
-  ];
-}
-
-/** Runs one measurement on these processors. */
+/** Runs one measurement on these processors, or on all if none are given. */
 function runOn(processors: readonly number[], job: CoresJob, signal: AbortSignal): Promise<readonly CoresFigure[]> {
+  if (processors.length === 0) return askProcess([process.execPath, part], job, signal);
   return askProcess(["taskset", "-c", processors.join(","), process.execPath, part], job, signal);
 }
 
-/** Runs one process on each of these processors at the same time, and adds up their rates. */
+/** Runs one process with each of these masks at the same time, and adds up their rates. */
 async function runAlone(
-  processors: readonly number[],
+  masks: readonly (readonly number[])[],
   engine: EngineName,
   seconds: number,
   signal: AbortSignal,
@@ -288,7 +327,7 @@ async function runAlone(
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
   const from = Date.now() + startMs;
-  const jobs = processors.map((processor) => runOn([processor], { part: "alone", engine, from, seconds }, either));
+  const jobs = masks.map((mask) => runOn(mask, { part: "alone", engine, from, seconds }, either));
   try {
     const figures = (await Promise.all(jobs)).flat();
     const sum = (of: (figure: CoresFigure) => number) => figures.reduce((total, figure) => total + of(figure), 0);
@@ -303,71 +342,6 @@ async function runAlone(
   }
 }
 
-/** Rates, speed-ups over the fewest cores, and the pool's rate relative to independent processes. */
-export function rowsOf(rates: ReadonlyMap<number, readonly CoresFigure[]>, run: number): Row[] {
-  const counts = [...rates.keys()].sort((a, b) => a - b);
-  const fewest = counts[0] ?? 1;
-  const rateOf = (count: number, series: string) =>
-    rates.get(count)?.find((figure) => figure.series === series)?.value ?? Number.NaN;
-  return counts.flatMap((x) => {
-    const at = { xName: "cores", x, run };
-    const measured = (rates.get(x) ?? []).flatMap(({ series, unit, value, cpuUs }): Row[] => [
-      { series, ...at, metric: "rate", unit, value },
-      { series, ...at, metric: "speed-up", unit: "times", value: value / rateOf(fewest, series) },
-      ...(cpuUs === undefined ? [] : [{ series, ...at, metric: "CPU per signature", unit: "µs", value: cpuUs }]),
-    ]);
-    const value = rateOf(x, poolSeries) / rateOf(x, aloneSeries);
-    if (Number.isNaN(value)) return measured;
-    return [...measured, { series: poolSeries, ...at, metric: "rate / independent processes", unit: "times", value }];
-  });
-}
-
 function line(figures: readonly CoresFigure[]): string {
   return figures.map(({ series, unit, value }) => `${series} ${Math.round(value)} ${unit}`).join("; ");
-}
-
-function pictures({ setup, settings, summary }: RunFile): Picture[] {
-  const values = [settings.cores ?? []].flat().map(Number);
-  const fewest = Math.min(...values);
-  const ideal = values.map((x) => ({ series: "ideal", x, y: x / fewest }));
-  const points = pointsOf(ofMetric(summary, "speed-up"));
-  const x = { title: "cores", values };
-  const speedUp: Panel = {
-    title: "Speed-up; dashed: ideal",
-    x,
-    y: { title: "times" },
-    marks: [
-      { kind: "guide", points: ideal },
-      { kind: "line", dots: true, points },
-    ],
-  };
-  const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
-    barPanel(
-      `${series}: ceiling ${Math.round(median).toLocaleString("en")}/s`,
-      ofMetric(summary, threadMetric).filter((one) => one.series === series),
-      ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
-    ),
-  );
-  const ofValidator = pointsOf(ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries)));
-  const rates: Panel = {
-    title: "One validator, by layout",
-    x,
-    y: { title: "commands/s" },
-    marks: [{ kind: "line", dots: true, points: ofValidator }],
-  };
-  const loads = [
-    ...(ofValidator.length > 0 ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand`] : []),
-    ...(summary.some(({ series }) => series.endsWith("batching"))
-      ? [`${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores`]
-      : []),
-  ];
-  const panels = ofValidator.length > 0 ? [rates, speedUp] : [speedUp];
-  return [
-    ...(points.length === 0
-      ? []
-      : [picture("cores", setup, ["How much do more cores help?", ...loads, ...aboveIdealNotes(summary)], panels)]),
-    ...(threads.length === 0
-      ? []
-      : [picture("cores-threads", setup, ["Which thread limits a node?", ...loads], threads, 2)]),
-  ];
 }

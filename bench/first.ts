@@ -1,8 +1,10 @@
 /** `juno bench first`: floods and latency of the demo on one cluster, in two minutes. */
 
-import { startLoadedCluster } from "./harness/bench-cluster.ts";
-import { measureFlood, measureOneByOne } from "./harness/measure-flood.ts";
+import { floodEntrant } from "./harness/flood-entrant.ts";
+import { extentsOf } from "./harness/measure-flood.ts";
+import type { Observed } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -13,12 +15,8 @@ export type FirstFlags = CommonFlags & {
   readonly threads?: number;
 };
 
-/**
- * `warmUp` commands of each kind of flood and `warmUpAlone` single ones run before the first measured command: V8 still compiles hot
- * paths for tens of thousands of commands in a flood, and for some eight thousand single ones, which use other paths.
- */
-const full = { commands: 5000, runs: 5, alone: 200, warmUp: 40_000, warmUpAlone: 8000 };
-const quick = { commands: 1000, runs: 2, alone: 50, warmUp: 200, warmUpAlone: 10 };
+const full = { commands: 5000, runs: 5, alone: 200 };
+const quick = { commands: 1000, runs: 2, alone: 50 };
 
 export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", headline: /./, measure, pictures };
 
@@ -29,39 +27,32 @@ async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
   const runs = flags.runs ?? base.runs;
   const alone = Math.min(base.alone, commands);
   const rows = session.keptRows();
-  await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, demoOf(1), session);
-  const { warmUp, warmUpAlone } = base;
-  const bar = session.bar("commands", 2 * warmUp + warmUpAlone + runs * (2 * commands + alone));
-  let before = 0;
-  const progress = (done: number) => bar(before + done);
-  for (const batched of [true, false]) {
-    await measureFlood(cluster, { batched, count: warmUp }, progress);
-    before += warmUp;
-  }
-  await measureOneByOne(cluster, warmUpAlone, progress);
-  before += warmUpAlone;
-  const addRow = (run: number, metric: string, unit: string, value: number) =>
-    rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
-
-  for (let run = 1; run <= runs; run++) {
-    // Interleaved and shuffled, so that load from other processes affects all kinds alike.
-    for (const kind of session.random.shuffled(["batch", "many", "alone"] as const)) {
-      if (kind === "alone") {
-        const figures = await measureOneByOne(cluster, alone, progress);
-        before += alone;
-        addRow(run, "one command at a time, p50", "ms", figures.p50Ms);
-        addRow(run, "one command at a time, p99", "ms", figures.p99Ms);
-        addRow(run, "CPU of all nodes, one at a time", "µs/command", figures.cpuUsPerCommand);
-        continue;
-      }
-      const figures = await measureFlood(cluster, { batched: kind === "batch", count: commands }, progress);
-      before += commands;
-      addRow(run, `${kind} test:${commands}`, "commands/s", figures.commandsPerSecond);
-      addRow(run, `CPU of all nodes, ${kind}`, "µs/command", figures.cpuUsPerCommand);
-    }
-  }
+  const record = (figures: Observed, sending: string, run: number): void => {
+    const row = (metric: string, unit: string, value: number) =>
+      rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
+    if (sending === "one at a time") {
+      row("one command at a time, p50", "ms", figures.p50Ms);
+      row("one command at a time, p99", "ms", figures.p99Ms);
+    } else row(`${sending} test:${commands}`, "commands/s", figures.commandsPerSecond);
+    row(`CPU of all nodes, ${sending}`, "µs/command", figures.cpuUsPerCommand);
+  };
+  const floods = {
+    batch: { batched: true, count: commands },
+    many: { batched: false, count: commands },
+    "one at a time": { batched: false, open: 1, count: alone },
+  };
+  const variant = { label: "", nodes, set: session.set };
+  const entrant = floodEntrant(
+    { name: "", variant, use: { ...flags, workload: demoOf(1) }, runs, floods, record },
+    session,
+  );
+  const extents = extentsOf({ ...flags, commands });
+  const settings = { nodes, ...extents.settings, runs, alone };
+  const turns = { entrants: [entrant], runs, warmUp: extents.warmUp };
+  session.plan(settings, estimatedSeconds(turns, session));
+  await takeTurns(turns, session);
   rows.sort((a, b) => order(a.metric) - order(b.metric));
-  return { settings: { nodes, commands, runs, alone, warmUp, warmUpAlone }, rows, samples: [], errors: [], notes: [] };
+  return { settings, rows, samples: [], errors: [], notes: [] };
 }
 
 const metricsInOrder = [
@@ -89,5 +80,5 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     panel("Latency, one at a time", "ms"),
     panel("Processor time of all nodes", "µs/command"),
   ];
-  return [picture("first", setup, `First figures: ${settings.nodes} nodes`, panels)];
+  return [picture("first", setup, `First figures: the demo's transfers on ${settings.nodes} nodes`, panels)];
 }

@@ -2,14 +2,18 @@
 
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
-import { busyMetric, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
+import { floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
+import type { Observed } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { type SweptCluster, sweepSettings, type Variant, variantsOf, withVariant } from "./harness/sweep.ts";
-import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./harness/watch-nodes.ts";
+import { sweepSettings, variantsOf } from "./harness/sweep.ts";
+import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
+import { electionsIn, peakMemoryMiB, type Sample } from "./harness/watch-nodes.ts";
 import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
-import { barPanel, type Panel, type Picture, type Point, picture, samplePoints } from "./report/charts.ts";
+import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric, type Row } from "./report/series.ts";
+import { sweepCurve } from "./report/sweep-curve.ts";
 
 export type FloodFlags = CommonFlags &
   WorkloadFlags &
@@ -18,7 +22,7 @@ export type FloodFlags = CommonFlags &
 
 export const floodBenchmark: Benchmark<FloodFlags> = {
   name: "flood",
-  headline: /^(throughput|latency p99|batch size|greatest memory)/,
+  headline: /^(throughput|latency p99|CPU of all|batch size|greatest memory)/,
   nodes: "swept",
   measure,
   pictures,
@@ -29,43 +33,39 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   const batched = flags.batched || flags.batch !== undefined;
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
   const [workload, extents, variants] = [workloadOf(flags), extentsOf(flags), variantsOf(flags, session)];
-  const flood = async (cluster: SweptCluster, { label, open, batch }: Variant, run: number): Promise<void> => {
-    const row = (metric: string, unit: string, value: number) =>
+  const entrants = variants.map((variant) => {
+    const { label, open, batch } = variant;
+    const row = (run: number, metric: string, unit: string, value: number) =>
       rows.push({ series: label, xName: "", x: "", run, metric, unit, value });
-    await measureFlood(cluster, { batched, open, batch, ...extents.warmUp });
-    if ((flags.seconds ?? 0) >= 60) session.say(`flooding for ${flags.seconds} s`);
-    const watch = await watchNodes(cluster, every);
-    try {
-      const figures = await measureFlood(cluster, { batched, open, batch, ...extents.measured });
-      row("throughput", "commands/s", figures.commandsPerSecond);
-      row("latency p50", "ms", figures.p50Ms);
-      row("latency p99", "ms", figures.p99Ms);
-      row("CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
-      row(busyMetric, "%", 100 * figures.busy);
-      session.say(
-        `${labelled(`run ${run} of ${runs}`, label)}: ${Math.round(figures.commandsPerSecond)}/s, p99 ${figures.p99Ms.toFixed(0)} ms`,
-      );
-    } finally {
-      // An interrupted flood keeps its samples too.
-      watch.stop();
-      const seen = await watch.samples;
+    const record = (figures: Observed, _: string, run: number): void => {
+      row(run, "throughput", "commands/s", figures.commandsPerSecond);
+      row(run, "latency p50", "ms", figures.p50Ms);
+      row(run, "latency p99", "ms", figures.p99Ms);
+      row(run, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
+      row(run, busyMetric, "%", 100 * figures.busy);
+    };
+    const recordSamples = (seen: readonly Sample[], run: number): void => {
       const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - (seen[0]?.atMs ?? 0), statuses }));
       for (const one of sampleRows(shifted, run)) samples.push({ ...one, series: labelled(label, one.series) });
-      for (const [metric, unit, value] of totals(shifted)) row(metric, unit, value);
-    }
+      for (const [metric, unit, value] of totals(shifted)) row(run, metric, unit, value);
+    };
+    const floods = { "": { batched, open, batch, ...extents.measured } };
+    const watch = { everyMs: every, record: recordSamples };
+    return floodEntrant({ name: label, variant, use: { ...flags, workload }, runs, floods, record, watch }, session);
+  });
+  const settings = {
+    ...settingsOf(workload),
+    ...sweepSettings(flags),
+    ...inFlightSetting(entrants),
+    ...extents.settings,
+    runs,
+    batched,
+    every,
   };
-  const bar = session.bar("floods", runs * variants.length);
-  let done = 0;
-  for (let run = 1; run <= runs; run++) {
-    // The first run gives tables their order. Each flood gets a new cluster, whose memory and log come from it alone.
-    for (const variant of run === 1 ? variants : session.random.shuffled(variants)) {
-      await withVariant(variant, { ...flags, workload }, session, (cluster) => flood(cluster, variant, run));
-      bar(++done);
-    }
-  }
-  const settings = { ...settingsOf(workload), ...sweepSettings(flags), ...extents.settings, runs, batched, every };
-  const notes = ["a batch is what the leader appends and sends at once.", ...generatorNotes(rows)];
-  return { settings, rows, samples, errors: [], notes };
+  const turns = { entrants, runs, warmUp: extents.warmUp };
+  session.plan(settings, estimatedSeconds(turns, session));
+  await takeTurns(turns, session);
+  return { settings, rows, samples, errors: [], notes: ["a batch is what the leader appends and sends at once."] };
 }
 
 /** The samples as rows: queue depths of the fullest node, memory, and the leader's throughput, batches and syncs. */
@@ -131,23 +131,34 @@ function counter(status: NodeStatus, actor: string, name: string): number {
 
 function pictures(file: RunFile): Picture[] {
   const { setup, settings, summary } = file;
-  if (ofMetric(summary, "throughput").length < 2) return overTime(file);
+  if (summary.every(({ series }) => series === "")) return overTime(file);
   const titles = {
+    "batch size, mean": "Mean batch size of the leader",
     throughput: "Throughput",
     "latency p99": "Latency, p99",
-    "batch size, mean": "Mean batch size of the leader",
     "greatest memory of a node": "Greatest memory of a node",
   };
-  const panels = Object.entries(titles).map(([metric, title]) =>
-    barPanel(title, ofMetric(summary, metric), ({ series }) => series),
-  );
-  return [
-    picture("flood", setup, ["Which variant handles a flood best?", loadTitle(settings), setup.placed], panels, 2),
-  ];
+  const curve = sweepCurve(file);
+  const panels = Object.entries(titles).map(([metric, title]): Panel => {
+    const figures = ofMetric(curve?.summary ?? summary, metric);
+    if (curve === undefined) return barPanel(title, figures, ({ series }) => series);
+    return {
+      title,
+      height: 180,
+      x: curve.x,
+      y: { title: figures[0]?.unit ?? "" },
+      marks: [{ kind: "line", dots: true, points: pointsOf(figures) }],
+    };
+  });
+  const flood = `a flood of ${settings.batched === true ? "batched" : "single"} commands`;
+  const question = Array.isArray(settings.open)
+    ? `How do the leader's batches follow ${flood}?`
+    : `How does each variant handle ${flood}?`;
+  return [picture("flood", setup, [question, loadTitle(settings), setup.placed], panels, 2)];
 }
 
 function overTime({ setup, settings, samples }: RunFile): Picture[] {
-  const runs = Number(settings.runs);
+  const runs = samples.at(-1)?.run;
   const of = (metric: string) =>
     samples.filter((row) => row.metric === metric).map((row) => ({ ...row, x: Number(row.x) / 1000 }));
   // A metric with one series gets a line for each run; one with several shows the last run only.

@@ -1,10 +1,10 @@
 /** `juno bench gas`: processor time that a gas buys, by entry of the cost table. An entry that buys far more than others is underpriced. */
 import { costTableHash, defaultRules } from "../hopper/ir/rules.ts";
 import { sha256 } from "../pools/sha256.ts";
-import { type GasCase, gasCases } from "./harness/gas-cases.ts";
-import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./harness/gas-price.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { type GasCase, gasCases } from "./parts/gas-cases.ts";
+import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./parts/gas-price.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import { figureLines, shown } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";

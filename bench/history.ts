@@ -60,7 +60,15 @@ async function measure(flags: HistoryFlags, session: Session): Promise<Measured>
   for (const entries of sizes.entries) {
     const settings = "checkpointEntries" in sizes ? [`consensus.checkpointEntries=${sizes.checkpointEntries}`] : [];
     const cluster = opened.use(
-      await startBenchCluster({ set: session.set, nodes: 1, gateway: true, engine, settings, signal }),
+      await startBenchCluster({
+        set: session.set,
+        journal: session.journal,
+        nodes: 1,
+        gateway: true,
+        engine,
+        settings,
+        signal,
+      }),
     );
     ledgers.push(await fillLedger(cluster, entries, sizes, session));
   }

@@ -2,11 +2,12 @@
  * `juno bench hopper`: transfers a second in a node's state machine, on one core, by number of accounts. A transfer is one call of
  * `StateMachine.apply`: it decodes the command, runs it, unpacks and packs rows, and prints the outcome.
  */
-import { startBenchMachine, startMoneyMachine } from "./harness/bench-machine.ts";
+
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { requireOk } from "./harness/workloads.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { startBenchMachine, startMoneyMachine } from "./parts/bench-machine.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 

@@ -1,10 +1,12 @@
 /** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
+
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
-import { measureOnHosts, type Network } from "./harness/hosts-part.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
-import { namespacesObstacle } from "./harness/network-namespace.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
 import { demoOf, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
+import { namespacesObstacle } from "./links/network-namespace.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric } from "./report/series.ts";
@@ -48,22 +50,44 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   const workloads = flags.workload === undefined ? [demoOf(1), workload] : [workload];
   const isChosen = mbit !== undefined || delay !== undefined;
   const rows = session.keptRows();
-  for (const network of isChosen ? [{ mbit: mbit ?? 1000, delayMs: delay ?? 0 }] : networks) {
-    const x = `${network.mbit} Mbit/s, ${network.delayMs} ms`;
-    session.say(`${x} one way`);
-    const figures = await measureOnHosts({ nodes, network, workloads, sizes }, session);
-    const terms = { series: "", xName: "links", x, run: 1, unit: "terms" };
-    rows.push(
-      ...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })),
-      { ...terms, metric: "elections", value: figures.elections },
-      { ...terms, metric: "planned hand-overs", value: figures.handOvers },
-    );
-  }
+  const jobs = (isChosen ? [{ mbit: mbit ?? 1000, delayMs: delay ?? 0 }] : networks).flatMap((network) =>
+    workloads.map((load) => ({
+      name: `${networkName(network)}, ${load.name}`,
+      nodes,
+      network,
+      workloads: [load],
+      sizes: { ...sizes, runs: 1 },
+    })),
+  );
+  const settings = { ...settingsOf(workload), nodes, ...sizes };
+  session.plan(settings, runs * jobs.reduce((sum, job) => sum + estimatedSeconds(turnsOf(job, session), session), 0));
+  // The terms of all workloads on one network add up.
+  const addTerms = (x: string, run: number, metric: string, count: number): void => {
+    const place = rows.findIndex((row) => row.x === x && row.run === run && row.metric === metric);
+    rows[place < 0 ? rows.length : place] = {
+      series: "",
+      xName: "links",
+      x,
+      run,
+      metric,
+      unit: "terms",
+      value: count + (rows[place]?.value ?? 0),
+    };
+  };
+  await inTurns(jobs, runs, session, async (job, run) => {
+    const x = networkName(job.network);
+    session.say(`run ${run} of ${runs}, ${job.name}`);
+    const figures = await measureOnHosts(job, session);
+    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x, run })));
+    addTerms(x, run, "elections", figures.elections);
+    addTerms(x, run, "planned hand-overs", figures.handOvers);
+  });
   const notes = [
     "each node's link has this rate in each direction; the clients' is not limited. All hosts share this machine's processors.",
     "relays on a thread of their own delay every connection, one way by the time given; they lose nothing.",
+    "elections and planned hand-overs include those of the warm-up; leader changes are those of the measured floods.",
   ];
-  return { settings: { ...settingsOf(workload), nodes, ...sizes }, rows, samples: [], errors: [], notes };
+  return { settings, rows, samples: [], errors: [], notes };
 }
 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {

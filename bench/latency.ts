@@ -5,11 +5,18 @@
  */
 
 import { demoPath } from "../state-machine/demo/front.ts";
-import type { BenchCluster } from "./harness/bench-cluster.ts";
 import { startBenchGateway } from "./harness/bench-gateway.ts";
 import { type SweepFlags, type Via, viaNames, type WorkloadFlags } from "./harness/flags.ts";
 import { gatewayDriver, openGatewayAccounts } from "./harness/gateway-driver.ts";
-import { drainSeconds, type Tally } from "./harness/generator.ts";
+import {
+  answeredPartMin,
+  drainSeconds,
+  generatorOf,
+  isSaturated,
+  openMin,
+  p99MsMax,
+  type Steady,
+} from "./harness/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "./harness/hdr.ts";
 import {
   busyMetric,
@@ -17,15 +24,15 @@ import {
   type FloodFigures,
   floodSeconds,
   type Generated,
-  generatorNotes,
   measureFlood,
-  measureLoad,
   type Target,
-  warmUpCommands,
+  warmUpSecondsMax,
 } from "./harness/measure-flood.ts";
+import { observe } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { sweepSettings, variantsOf, withVariant } from "./harness/sweep.ts";
-import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
+import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
+import { at, loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import { shownWithSpread } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -47,10 +54,10 @@ const full = {
 };
 const quick = { rates: [50, 500, 2000], seconds: 2, runs: 1 };
 
-/** A rate saturates the cluster when less than this part of it is answered while it is offered ... */
-const answeredPartMin = 0.95;
-/** ... or when one in a hundred waits longer. */
-const p99MsMax = 1000;
+/** Rates that are added between the last sustained one and the next, each halving the gap. */
+const kneeRates = 2;
+/** For the estimate: about so many of the default rates are tried before a cluster saturates. */
+const usualRates = 7;
 /** Consecutive saturating rates after which no higher one is tried; a single one may be due to load from other processes. */
 const saturatedMax = 2;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
@@ -66,9 +73,20 @@ export const latencyBenchmark: Benchmark<LatencyFlags> = {
 };
 
 /** One way into the cluster. `gatewayUs` is the gateway's processor time so far. */
-type Way = { readonly via: Via; readonly target: Target | Generated; readonly gatewayUs?: () => number };
+type Way = {
+  readonly via: Via;
+  readonly target: Target | Generated;
+  readonly gatewayUs?: (() => number) | undefined;
+  /** Replaces `measureFlood` for the counted time. */
+  readonly measure?: (offer: Steady) => Promise<FloodFigures>;
+};
 
-type Sizes = { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number };
+type Sizes = {
+  readonly rates: readonly number[];
+  readonly seconds: number;
+  readonly runs: number;
+  readonly kneeRates?: number;
+};
 
 /** `label` names the variant of a sweep. */
 type Collected = { readonly rows: Row[]; readonly samples: Row[]; readonly label: string };
@@ -78,7 +96,12 @@ const titles: Readonly<Record<Via, string>> = { library: "library", gateway: "ga
 async function measure(flags: LatencyFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const rates = [...(flags.rates ?? base.rates)].sort((a, b) => a - b);
-  const sizes = { rates, seconds: flags.seconds ?? base.seconds, runs: flags.runs ?? base.runs };
+  const sizes = {
+    rates,
+    seconds: flags.seconds ?? base.seconds,
+    runs: flags.runs ?? base.runs,
+    kneeRates: flags.quick ? 0 : kneeRates,
+  };
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
   const [workload, variants] = [workloadOf(flags), variantsOf(flags, session)];
   const hasGateway = workload.file === undefined && flags.hosts === undefined && !flags.audit;
@@ -93,95 +116,136 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
       "the gateway is measured only with money, balances or demo, and without --hosts or --audit; use --via library",
     );
   const { warmUp } = extentsOf({ ...flags, ...sizes });
-  for (const variant of variants) {
-    const collected = { rows, samples, label: variant.label };
-    await withVariant(variant, { ...flags, workload, gateway }, session, async ({ driver, generators, ...cluster }) => {
-      const target = { ...cluster, generators };
-      // Low rates alone would never warm a cluster up.
-      for (const batched of [true, false]) await measureFlood(target, { batched, ...warmUp });
-      // The gateway applies every command, so it must not run while the library is measured.
-      if (gateway && driver) await measureGateway({ ...cluster, driver }, overHttp, sizes, collected, session);
-      if (via.includes("library")) await measureWays([{ via: "library", target }], sizes, collected, session);
-    });
-  }
+  // The gateway applies every command, so the library is measured on a cluster without one.
+  const groups = [via.filter((name) => name === "library"), overHttp].filter(({ length }) => length > 0);
+  const entrants = variants.flatMap((variant) =>
+    groups.map((ways) =>
+      entrantOf(
+        { variant, use: { ...flags, workload } },
+        ways,
+        sizes,
+        { rows, samples, label: variant.label },
+        session,
+      ),
+    ),
+  );
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags),
     via,
     ...sizes,
-    floodWarmUpSeconds: warmUp.seconds ?? 0,
+    ...(warmUp === "steady" ? { warmUpSecondsMax } : { floodWarmUpSeconds: warmUp.seconds ?? 0 }),
     warmUpSeconds,
     drainSeconds,
     answeredPartMin,
     p99MsMax,
   };
+  const turns = { entrants, runs: sizes.runs, warmUp };
+  session.plan(settings, estimatedSeconds(turns, session));
+  await takeTurns(turns, session);
   return { settings, rows, samples, errors: [], notes: latencyNotes(rows, via) };
 }
 
-async function measureGateway(
-  cluster: BenchCluster & Target,
-  via: readonly Via[],
+/** `vias` are the library, or ways through the gateway. */
+function entrantOf(
+  { variant, use }: Pick<Entrant, "variant" | "use">,
+  vias: readonly Via[],
   sizes: Sizes,
   collected: Collected,
   session: Session,
-): Promise<void> {
-  const accounts = await openGatewayAccounts(cluster, cluster.driver);
-  await using gateway = startBenchGateway(cluster.layout);
-  await gateway.untilAnswered({ module: demoPath, expression: "0" }, cluster.signal);
-  await gateway.untilWhole(cluster.signal);
-  const ways = via.map((name) => {
-    const driver = gatewayDriver(cluster.driver, gateway, {
-      accounts,
-      random: session.random,
-      isKeyed: name === "keyed",
-    });
-    return { via: name, target: { ...cluster, driver }, gatewayUs: gateway.cpuUs };
-  });
-  for (const { target } of ways)
-    await measureLoad(target, { open: 64, perMessage: 1 }, Math.min(warmUpCommands / 8, Math.max(...sizes.rates)));
-  await measureWays(ways, sizes, collected, session);
+): Entrant {
+  const isDirect = vias.includes("library");
+  let overHttp: { readonly generators: Generated["generators"]; readonly cpuUs: () => number } | undefined;
+  const feed: Use["feed"] = async (cluster, cleaning, pids) => {
+    const { driver, layout, signal } = cluster;
+    const accounts = await openGatewayAccounts(cluster, driver);
+    const gateway = cleaning.use(startBenchGateway(layout));
+    pids.add(gateway.pid);
+    await gateway.untilAnswered({ module: demoPath, expression: "0" }, signal);
+    await gateway.untilWhole(signal);
+    const drivers = vias.map((via) =>
+      gatewayDriver(driver, gateway, { accounts, random: session.random, isKeyed: via === "keyed" }),
+    );
+    overHttp = { generators: drivers.map((way) => generatorOf(way, signal)), cpuUs: gateway.cpuUs };
+    // The warm-up takes all ways.
+    return generatorOf({ ...driver, send: (key, count) => at(drivers, key).send(key, count) }, signal);
+  };
+  const tried = vias.map((): number[] => []);
+  const rates = Math.min(sizes.rates.length, usualRates) + (sizes.kneeRates ?? 0);
+  return {
+    name: labelled(variant.label, isDirect ? "" : "gateway"),
+    variant,
+    use: isDirect ? use : { ...use, gateway: true, feed },
+    // Low rates alone would never warm a cluster up.
+    floods: [{ batched: false, open: openMin }],
+    turnSeconds: vias.length * rates * (sizes.seconds + warmUpSeconds),
+    measure: async (cluster, run) => {
+      for (const [i, via] of vias.entries()) {
+        const target = overHttp === undefined ? cluster : { ...cluster, generators: [at(overHttp.generators, i)] };
+        const observed = (offer: Steady) =>
+          observe(target, offer, labelled(variant.label, titles[via]), session.journal);
+        await measureWay(
+          { via, target, gatewayUs: overHttp?.cpuUs, measure: observed },
+          { ...sizes, run, tried: at(tried, i) },
+          collected,
+          session,
+        );
+      }
+    },
+  };
 }
 
-/** The ways take turns at each rate. */
-export async function measureWays(
-  ways: readonly Way[],
-  { rates, seconds, runs }: Sizes,
+/** The first run ascends to the saturating rates, and adds the rates that it measures to `tried`. Later runs shuffle those. */
+export async function measureWay(
+  way: Way,
+  { run, tried, ...sizes }: Sizes & { readonly run: number; readonly tried: number[] },
   collected: Collected,
   session: Session,
 ): Promise<void> {
-  const bar = session.bar("seconds", ways.length * runs * rates.length * (seconds + warmUpSeconds));
-  const limits = ways.map((way) => ({ way, saturated: 0, highest: Number.POSITIVE_INFINITY }));
-  let before = 0;
-  for (let run = 1; run <= runs; run++) {
-    // The first run ascends to find the saturating rate; later ones shuffle the same rates.
-    for (const rate of run === 1 ? rates : session.random.shuffled(rates)) {
-      for (const limit of limits.filter(({ highest }) => rate <= highest)) {
-        const { way } = limit;
-        const figures = await measureRate(way, rate, seconds);
-        before += seconds + warmUpSeconds;
-        bar(before);
-        limit.saturated = isSaturated(figures, rate) ? limit.saturated + 1 : 0;
-        if (run === 1 && limit.saturated >= saturatedMax) limit.highest = rate;
-        addRows(collected, way.via, rate, run, figures);
-        const { p50Ms, p99Ms, commandsPerSecond } = figures;
-        const result = `p50 ${p50Ms.toFixed(1)}, p99 ${p99Ms.toFixed(1)} ms; answered ${Math.round(commandsPerSecond)}/s`;
-        session.say(`${labelled(collected.label, titles[way.via])}, ${rate}/s, run ${run} of ${runs}: ${result}`);
-      }
-    }
+  const saturates = async (rate: number): Promise<boolean> => {
+    const figures = await measureRate(way, rate, sizes.seconds);
+    addRows(collected, way.via, rate, run, figures);
+    const { p50Ms, p99Ms, commandsPerSecond } = figures;
+    const result = `p50 ${p50Ms.toFixed(1)}, p99 ${p99Ms.toFixed(1)} ms; answered ${Math.round(commandsPerSecond)}/s`;
+    session.say(`${labelled(collected.label, titles[way.via])}, ${rate}/s, run ${run} of ${sizes.runs}: ${result}`);
+    return isSaturated(figures, rate);
+  };
+  if (run === 1) tried.push(...(await ascend(sizes.rates, sizes.kneeRates ?? 0, saturates)));
+  else for (const rate of session.random.shuffled(tried)) await saturates(rate);
+}
+
+/** Tries rates until they saturate, and then up to `added` more around the knee. Returns all that it has tried. */
+export async function ascend(
+  rates: readonly number[],
+  added: number,
+  saturates: (rate: number) => Promise<boolean>,
+): Promise<number[]> {
+  const tried: number[] = [];
+  let sustained = 0;
+  const above = (): number[] => tried.filter((rate) => rate > sustained);
+  const attempt = async (rate: number): Promise<void> => {
+    tried.push(rate);
+    if (!(await saturates(rate))) sustained = rate;
+  };
+  for (const rate of rates) if (above().length < saturatedMax) await attempt(rate);
+  for (let i = 0; i < added && sustained > 0 && above().length > 0; i++) {
+    const middle = Math.round((sustained + Math.min(...above())) / 2);
+    if (!tried.includes(middle)) await attempt(middle);
   }
+  return tried;
 }
 
 type Figures = FloodFigures & { readonly gatewayUsPerCommand: number };
 
-async function measureRate({ target, gatewayUs = () => 0 }: Way, rate: number, seconds: number): Promise<Figures> {
+async function measureRate(
+  { target, gatewayUs = () => 0, measure: counted }: Way,
+  rate: number,
+  seconds: number,
+): Promise<Figures> {
   await measureFlood(target, { rate, seconds: warmUpSeconds });
   const before = gatewayUs();
-  const figures = await measureFlood(target, { rate, seconds });
+  const figures = await (counted?.({ rate, seconds }) ?? measureFlood(target, { rate, seconds }));
   return { ...figures, gatewayUsPerCommand: (gatewayUs() - before) / Math.max(1, figures.commands) };
-}
-
-export function isSaturated({ commandsPerSecond, p99Ms, unanswered }: Omit<Tally, "busy">, rate: number): boolean {
-  return commandsPerSecond < answeredPartMin * rate || p99Ms > p99MsMax || unanswered > 0;
 }
 
 function addRows({ rows, samples, label }: Collected, via: Via, rate: number, run: number, figures: Figures): void {
@@ -238,18 +302,17 @@ export function latencyTable(summary: readonly Summary[]): string[][] {
 
 export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {
   const summary = summarize(rows);
-  const saturated = summary.filter(({ metric, median }) => metric.endsWith("saturated") && median > 0.5);
+  const saturated = summary.filter(({ metric, median }) => metric.endsWith("saturated") && median >= 0.5);
   const firstOf = (series: string) => saturated.find((one) => one.series === series)?.x;
   const limits = [...new Set(ofMetric(summary, "saturated").map(({ series }) => series))].map((series) => {
     const [rate, variant] = [firstOf(series), variantOf(series)];
-    return `${variant && `${variant}: `}${rate === undefined ? "every rate was sustained" : `${rate}/s is the first rate that was not sustained`}.`;
+    return `${variant && `${variant}: `}${rate === undefined ? "the library sustained every rate" : `${rate}/s is the first rate that was not sustained`}.`;
   });
   return [
     "latencies count from when a command was due; delays of the client's own sending are included.",
     ...limits,
-    ...generatorNotes(rows.filter(({ series, x }) => x === firstOf(series))),
     ...(via.some((name) => name !== "library")
-      ? ["the gateway sends from one key, and runs only while it is measured."]
+      ? ["the gateway sends from one key, and has a cluster of its own."]
       : []),
   ];
 }

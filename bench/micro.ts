@@ -2,9 +2,9 @@
 
 import { type EngineName, engineNames } from "../pools/engine.ts";
 import { isInstalled } from "./harness/installation.ts";
-import { type MicroTask, microTasks } from "./harness/micro-tasks.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { type MicroTask, microTasks } from "./parts/micro-tasks.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";

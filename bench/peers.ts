@@ -2,6 +2,7 @@
  * `juno bench peers`: Juno next to etcd, which replicates a log by Raft too, but tolerates crashes only, and to PostgreSQL with two standbys.
  * They run at the same time and get the same loads in turn, from the same driver, so that load from other processes affects both alike.
  */
+
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { join } from "node:path";
@@ -9,19 +10,20 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { floodCommand } from "../client/flood.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
-import { type Put, put, putAll } from "./harness/etcd-calls.ts";
-import { type EtcdCluster, findEtcd, startEtcdCluster } from "./harness/etcd-cluster.ts";
 import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
-import { hasH2load, putByH2load } from "./harness/h2load.ts";
 import { createLatencyHistogram, recordMs } from "./harness/hdr.ts";
 import { packageRoot } from "./harness/installation.ts";
 import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "./harness/keep-open.ts";
-import { floodSeconds } from "./harness/measure-flood.ts";
+import { floodSeconds, warmUpCommands } from "./harness/measure-flood.ts";
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
 import { runOpenLoop } from "./harness/open-loop.ts";
-import { findPostgres, type PostgresCluster, startPostgresCluster } from "./harness/postgres-cluster.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
+import { warmUp } from "./harness/warm-up.ts";
 import { at, type Driver, demoOf, settingsOf, startDriver, type Workload, workloadOf } from "./harness/workloads.ts";
+import { type Put, put, putAll } from "./peers/etcd-calls.ts";
+import { type EtcdCluster, findEtcd, startEtcdCluster } from "./peers/etcd-cluster.ts";
+import { hasH2load, putByH2load } from "./peers/h2load.ts";
+import { findPostgres, type PostgresCluster, startPostgresCluster } from "./peers/postgres-cluster.ts";
 import { colouredBarPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
@@ -97,7 +99,14 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   const found = findPostgres();
   if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
   await using postgres = found.ok ? await startPostgresCluster(found.value, keys, signal) : undefined;
-  await using juno = await startBenchCluster({ set: session.set, nodes: members, clients: keys, engine, signal });
+  await using juno = await startBenchCluster({
+    set: session.set,
+    journal: session.journal,
+    nodes: members,
+    clients: keys,
+    engine,
+    signal,
+  });
   const loads = await loadsOf(juno, workload, flags.workload === undefined, session);
   await using store =
     flags.workload === undefined ? await startLoadedCluster({ nodes: members }, writesOf(keys), session) : undefined;
@@ -110,6 +119,22 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
       driver: store.driver,
       bytes: keyLength + valueLength,
     });
+  // The other systems are compiled ahead of time, and need only the run that is not counted.
+  for (const load of flags.quick ? [] : loads.filter((other, i) => i === 0 || other.juno !== undefined)) {
+    const floods = [{ batched: false, open: load.open }];
+    await warmUp(
+      { ...(load.juno ?? juno), driver: load.driver },
+      { name: load.name, floods, extent: "steady" },
+      session,
+    );
+  }
+  // The demo has code of its own, which a short uncounted run would leave cold.
+  for (const { name, driver } of flags.quick ? [] : loads.filter(({ perMessage }) => perMessage > 1))
+    await warmUp(
+      { ...juno, driver },
+      { name, floods: [{ batched: true }], extent: { count: warmUpCommands } },
+      session,
+    );
   const steady = sizes.rates.map((rate) => ({
     ...at(loads, 0),
     name: `${at(loads, 0).name}, ${steadyMark} ${rate}/s`,

@@ -1,6 +1,7 @@
 /** `juno bench plot RUN...`: draws several saved runs in one picture, or the pictures of one run or folder again. */
+
 import { mkdirSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { againstBenchmark } from "./against.ts";
@@ -12,7 +13,7 @@ import { firstBenchmark } from "./first.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
-import { type Benchmark, drawAll, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
+import { type Benchmark, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
 import { setupLine } from "./harness/setup.ts";
 import { at, workloadTitle } from "./harness/workloads.ts";
 import { historyBenchmark } from "./history.ts";
@@ -22,8 +23,9 @@ import { latencyBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
-import { barPanel, type Panel, type Picture, picture, pointsOf, titleOf } from "./report/charts.ts";
+import { barPanel, type Panel, type Picture, picture, pointsOf, titleOf, whiskersLine } from "./report/charts.ts";
 import type { RunFile } from "./report/run-file.ts";
+import { captionOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
 import { labelled, type Summary } from "./report/series.ts";
 import { scalingBenchmark } from "./scaling.ts";
 import { throughputBenchmark } from "./throughput.ts";
@@ -52,30 +54,31 @@ const reports: readonly Report[] = [
 ];
 
 export async function plot(this: Context, { out }: PlotFlags, ...paths: string[]): Promise<void> {
-  const draw = async (folder: string, pictures: Report["pictures"], run: RunFile): Promise<void> => {
+  const say = (line: string): void => void this.process.stdout.write(`${line}\n`);
+  const created = (folder: string): string => {
     requireWritable(folder);
     mkdirSync(folder, { recursive: true });
-    await drawAll(folder, pictures, run, (line) => this.process.stdout.write(`${line}\n`));
+    return folder;
   };
   try {
     const files = paths.length > 1 ? paths : paths.flatMap(runFilesAt);
     if (files.length === 0) throw new Error(`${paths[0]}: has no run file`);
-    const runs = files.map(readWholeRun);
+    const runs = files.map((file) => mustHave(readRun(file)));
+    const drawn: string[] = [];
     if (paths.length > 1) {
-      const joint = jointPicture(runs);
-      return await draw(outFolder(out, "plot", new Date().toISOString()), () => [joint], at(runs, 0));
+      const joint = jointPicture(runs, namesOf(files));
+      drawn.push(...(await drawPictures(created(outFolder(out, "plot", new Date().toISOString())), [joint], say)));
+    } else {
+      for (const [i, run] of runs.entries())
+        drawn.push(
+          ...(await drawAll(created(resolve(out ?? dirname(at(files, i)))), reportOf(run).pictures, run, say)),
+        );
     }
-    for (const [i, run] of runs.entries())
-      await draw(resolve(out ?? dirname(at(files, i))), reportOf(run).pictures, run);
+    if (!drawn.some((path) => path.endsWith(".svg")))
+      fail(this, exitCodes.failed, `plot: nothing was drawn. ${drawingAdvice() ?? "This run has no pictures."}`);
   } catch (error) {
     fail(this, exitCodes.usage, `plot: ${reasonOf(error)}`);
   }
-}
-
-function readWholeRun(path: string): RunFile {
-  const run = mustHave(readRun(path));
-  if (run.errors.length > 0) throw new Error(`${path} is incomplete (${run.errors[0]}); measure it again`);
-  return run;
 }
 
 function reportOf({ benchmark }: RunFile): Report {
@@ -84,32 +87,51 @@ function reportOf({ benchmark }: RunFile): Report {
   return report;
 }
 
-/** Names each run by the facts in which the runs differ, and also by its place if that does not tell them apart. */
-export function labelsOf(runs: readonly RunFile[]): string[] {
+/** The names of the runs' files or folders, if they tell the runs apart. */
+function namesOf(paths: readonly string[]): readonly string[] | undefined {
+  const own = paths.map((path) => basename(resolve(path), ".json"));
+  const parents = paths.map((path) => basename(dirname(resolve(path))));
+  return [own, parents].find((names) => new Set(names).size === paths.length);
+}
+
+/** Labels each run by the facts in which the runs differ, and also by its name or place if that does not tell them apart. */
+export function labelsOf(runs: readonly RunFile[], names?: readonly string[]): string[] {
   const facts = runs.map(
-    ({ setup: { commit, juno, cpu, cores, engine, node, hosts }, settings: { set = [], ...settings } }) => [
+    ({
+      setup: { commit, juno, cpu, cores, engine, node, hosts, storage = "unknown" },
+      settings: { set = [], flags: _, ...settings },
+    }) => [
       ...[set].flat().map(String),
-      ...Object.entries({ commit, juno, cpu, cores, engine, node, hosts: hosts?.length ?? 0, ...settings }).map(
-        ([name, value]) => `${name}=${value}`,
-      ),
+      ...Object.entries({
+        commit,
+        juno,
+        cpu,
+        cores,
+        engine,
+        node,
+        storage,
+        hosts: hosts?.length ?? 0,
+        ...settings,
+      }).map(([name, value]) => `${name}=${value}`),
     ],
   );
   const labels = facts.map((own) => labelled(...own.filter((fact) => !facts.every((all) => all.includes(fact)))));
   return labels.map((label, i) =>
-    labels.indexOf(label) === labels.lastIndexOf(label) ? label || "default" : labelled(`run ${i + 1}`, label),
+    labels.indexOf(label) === labels.lastIndexOf(label)
+      ? label || "default"
+      : labelled(names?.[i] ?? `run ${i + 1}`, label),
   );
 }
 
 /** Axes cut longer labels off, together with the name of the series that follows. */
 const labelCharactersMax = 32;
 
-export function jointPicture(runs: readonly RunFile[]): Picture {
-  const [first, differences] = [at(runs, 0), labelsOf(runs)];
+export function jointPicture(runs: readonly RunFile[], names?: readonly string[]): Picture {
+  const [first, differences] = [at(runs, 0), labelsOf(runs, names)];
   const isLong = differences.some(({ length }) => length > labelCharactersMax);
   const labels = isLong ? runs.map((_, i) => `run ${i + 1}`) : differences;
-  const key = isLong
-    ? differences.flatMap((text, i) => `${labels[i]}: ${text}`.match(/\S.{0,110}(?= |$)|\S+/g) ?? [])
-    : [];
+  const key = isLong ? differences.map((text, i) => `${labels[i]}: ${text}`) : [];
+  const captions = runs.flatMap((run, i) => captionOf(run).map((line) => `${labels[i]}: ${line}`));
   const other = runs.find(({ benchmark }) => benchmark !== first.benchmark);
   if (other !== undefined)
     throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
@@ -133,7 +155,12 @@ export function jointPicture(runs: readonly RunFile[]): Picture {
     name: "plot",
     spec: {
       ...spec,
-      title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [...key, ...new Set(details)]),
+      title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [
+        ...key,
+        ...captions,
+        ...new Set(details),
+        whiskersLine,
+      ]),
     },
   };
 }

@@ -1,19 +1,25 @@
-/** `juno bench recovery`: throughput after the leader is killed under steady load, and the time without commits. */
+/** `juno bench recovery`: latency while the leader is killed, frozen or slowed under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
-import { measureFlood } from "./harness/measure-flood.ts";
+import { startSecondsOf, warmUpSecondsOf } from "./harness/durations.ts";
+import { type Fault, faultNames } from "./harness/flags.ts";
 import { type Answer, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { demoOf } from "./harness/workloads.ts";
+import { inTurns } from "./harness/take-turns.ts";
+import { type WarmUp, warmUp } from "./harness/warm-up.ts";
+import { at, demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
+import { labelled, ofMetric, spreadOf } from "./report/series.ts";
 
 export type RecoveryFlags = CommonFlags & {
   readonly nodes: number;
   readonly rate: number;
   readonly threads?: number;
+  readonly fault?: readonly Fault[];
+  readonly warmUp?: number;
 };
 
 const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
@@ -21,6 +27,18 @@ const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
 const quick = { runs: 1, secondsBefore: 1, secondsAfter: 3 };
 const binMs = 50;
 const drainSeconds = 20;
+/** Followers need longer to notice a leader that still commits. */
+const secondsAfterSlowing = 12;
+/** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
+const slowCycle = { pausedMs: 270, runningMs: 30 };
+const warmUpFloods = [{ batched: false, open: 256 }];
+const shortWarmUp = { count: 500 };
+
+const faultTitles: Readonly<Record<Fault, string>> = {
+  kill: "The leader is killed",
+  freeze: "The leader freezes",
+  slow: "The leader runs for only a tenth of the time",
+};
 
 export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
 
@@ -42,56 +60,107 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   }
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;
-  const seconds = base.secondsBefore + base.secondsAfter;
+  const { fault: faults = ["kill"] } = flags;
+  const isKillOnly = faults.join() === "kill";
+  const times = {
+    secondsBefore: base.secondsBefore,
+    secondsAfter: faults.includes("slow") && !flags.quick ? secondsAfterSlowing : base.secondsAfter,
+  };
+  const usual = flags.quick ? shortWarmUp : "steady";
+  const extent = flags.warmUp === undefined ? usual : { seconds: flags.warmUp };
   const rows = session.keptRows();
-  const samples: Row[] = [];
-  const errors: string[] = [];
-  const bar = session.bar("commands", runs * seconds * rate);
-  for (let run = 1; run <= runs; run++) {
-    const onProgress = (sent: number): void => bar((run - 1) * seconds * rate + sent);
-    const { loop, killedMs } = await endLeader({ ...base, ...flags, by: "SIGKILL", onProgress }, session);
+  const samples = session.keptRows("samples");
+  const settings = {
+    nodes,
+    rate,
+    runs,
+    fault: faults,
+    ...times,
+    binMs,
+    ...(flags.warmUp !== undefined && { warmUpSeconds: flags.warmUp }),
+  };
+  const size = { nodes, workload: demoOf(1) };
+  const seconds = times.secondsBefore + times.secondsAfter;
+  session.plan(
+    settings,
+    runs * faults.length * (startSecondsOf(size) + warmUpSecondsOf(size, warmUpFloods, extent) + seconds),
+  );
+  const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
+  await inTurns(variants, runs, session, async ({ name, fault }, run) => {
+    const { loop, killedMs } = await endLeader(
+      { ...flags, ...times, name, extent, by: fault === "kill" ? "SIGKILL" : fault },
+      session,
+    );
     const recovery = recoveryOf(loop.answers, killedMs);
-    if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0) {
-      errors.push(`run ${run}: ${errorOf(loop)}`);
-      continue;
-    }
-    samples.push(...binRows(loop, killedMs, run));
+    if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0)
+      throw new Error(`run ${run}: ${errorOf(loop)}`);
+    for (const bin of [...binRows(loop, killedMs, run), ...latencyRows(loop.answers, killedMs, run)])
+      samples.push({ ...bin, series: labelled(name, bin.series) });
     const row = (metric: string, unit: string, value: number) =>
-      rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
-    row("gap from the kill to the next commit", "ms", recovery.gapMs);
+      rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
+    const event = isKillOnly ? "kill" : "fault";
+    row(`gap from the ${event} to the next commit`, "ms", recovery.gapMs);
     row("longest silence", "ms", recovery.silenceMs);
-    row("commands caught by the kill", "commands", recovery.caught);
+    row(`commands caught by the ${event}`, "commands", recovery.caught);
     row("longest wait of a command", "ms", recovery.longestMs);
-    session.say(`run ${run} of ${runs}: gap ${Math.round(recovery.gapMs)} ms`);
-  }
-  const settings = { nodes, rate, runs, secondsBefore: base.secondsBefore, secondsAfter: base.secondsAfter, binMs };
-  return { settings, rows, samples, errors, notes: [] };
+    session.say(`${labelled(`run ${run} of ${runs}`, name)}: gap ${Math.round(recovery.gapMs)} ms`);
+  });
+  return { settings, rows, samples, errors: [], notes: [] };
 }
 
 type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
-  readonly by: "SIGKILL" | "SIGTERM";
+  readonly by: "SIGKILL" | "SIGTERM" | "freeze" | "slow";
   readonly secondsBefore: number;
   readonly secondsAfter: number;
-  readonly onProgress: (sent: number) => void;
+  readonly name?: string;
+  /** Of the warm-up; short unless given. */
+  readonly extent?: WarmUp;
 };
 
-/** Starts a cluster, and ends its leader under a steady load; `killedMs` counts from the start of the loop. */
+/** Starts a cluster, and ends or stalls its leader under a steady load; `killedMs` counts from the start of the loop. */
 export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loop: OpenLoop; killedMs: number }> {
-  const { nodes, rate, threads, secondsBefore, secondsAfter, onProgress } = end;
-  await using cluster = await startLoadedCluster({ nodes, threads }, demoOf(1), session);
+  const { nodes, rate, threads, secondsBefore, secondsAfter, by, name = "", extent = shortWarmUp } = end;
+  await using cluster = await startLoadedCluster({ nodes, threads, name }, demoOf(1), session);
   const { driver, signal } = cluster;
-  await measureFlood(cluster, { batched: false, count: 500 });
-  const killed = killLeaderAfter(cluster, end);
-  // Its error is reported below; a cancelled measurement does not wait for it.
-  killed.catch(() => undefined);
-  const seconds = secondsBefore + secondsAfter;
-  const loop = await runOpenLoop(driver, { rate, seconds, drainSeconds, signal, onProgress });
-  return { loop, killedMs: (await killed) - loop.startedAt };
+  await warmUp(cluster, { name, floods: warmUpFloods, extent }, session);
+  using faults = new DisposableStack();
+  const inject = async (): Promise<number> => {
+    await sleep(secondsBefore * 1000, undefined, { signal });
+    const leader = await cluster.leader();
+    if (by === "SIGKILL" || by === "SIGTERM") return cluster.kill(leader, by);
+    signal.throwIfAborted();
+    faults.use(stall(cluster, leader, by));
+    return performance.now();
+  };
+  const [killedAt, loop] = await Promise.all([
+    inject(),
+    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, drainSeconds, signal }),
+  ]);
+  return { loop, killedMs: killedAt - loop.startedAt };
 }
 
-async function killLeaderAfter(cluster: BenchCluster, { secondsBefore, by }: LeaderEnd): Promise<number> {
-  await sleep(secondsBefore * 1000, undefined, { signal: cluster.signal });
-  return cluster.kill(await cluster.leader(), by);
+/** Suspends a node, entirely or for most of the time, until the result is disposed. */
+function stall({ pids, signal }: BenchCluster, node: number, fault: "freeze" | "slow"): Disposable {
+  let timer: NodeJS.Timeout | undefined;
+  const send = (name: "SIGSTOP" | "SIGCONT"): void => {
+    // After an abort, the process may be gone.
+    if (!signal.aborted) process.kill(at(pids, node), name);
+  };
+  const pause = (): void => {
+    send("SIGSTOP");
+    if (fault === "slow") timer = setTimeout(resume, slowCycle.pausedMs);
+  };
+  const resume = (): void => {
+    send("SIGCONT");
+    timer = setTimeout(pause, slowCycle.runningMs);
+  };
+  pause();
+  return {
+    [Symbol.dispose]: () => {
+      clearTimeout(timer);
+      send("SIGCONT");
+    },
+  };
 }
 
 /** Undefined if no command that was due after the kill was answered. */
@@ -136,12 +205,59 @@ export function binRows(loop: Pick<OpenLoop, "answers" | "endedMs">, killedMs: n
   }));
 }
 
+/** The longest latency of the commands that were due in each bin; time 0 is the fault. */
+export function latencyRows(answers: readonly Answer[], faultMs: number, run: number): Row[] {
+  const bins = Map.groupBy(answers, ({ dueMs }) => Math.floor((dueMs - faultMs) / binMs));
+  return [...bins].map(([bin, due]) => ({
+    series: `run ${run}`,
+    xName: "time from the fault (ms)",
+    x: bin * binMs,
+    run,
+    metric: "latency",
+    unit: "ms",
+    value: -least(due.map(({ dueMs, answeredMs }) => dueMs - answeredMs)),
+  }));
+}
+
 function errorOf({ unanswered, refused }: OpenLoop): string {
   if (refused > 0) return `${refused} commands were refused`;
   return `${unanswered.length} commands had no answer ${drainSeconds} s after the last was sent`;
 }
 
-function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
+function pictures(file: RunFile): Picture[] {
+  const { setup, settings, summary } = file;
+  const latencies = file.samples.filter(({ metric }) => metric === "latency");
+  if (latencies.length === 0) return throughputPictures(file);
+  // The mark spans all values, which gives all panels the same scale.
+  const { min, max } = spreadOf(latencies.map(({ value }) => value));
+  const mark = [min, max].map((y) => ({ series: "fault", x: 0, y }));
+  const panels = ofMetric(summary, "longest wait of a command").map(({ series, median }): Panel => {
+    const rows = latencies.filter((row) => row.series.startsWith(series));
+    const fault = faultNames.find((name) => name === series) ?? "kill";
+    return {
+      title: `${faultTitles[fault]}: longest wait ${Math.round(median).toLocaleString("en")} ms, as the median of the runs`,
+      width: 760,
+      height: 150,
+      x: { title: "when the command was due, in seconds from the fault (dashed)" },
+      y: { title: "latency, ms", scale: "log" },
+      marks: [
+        {
+          kind: "line",
+          dots: false,
+          points: rows.map(({ run, x, value }) => ({ series: `run ${run}`, x: Number(x) / 1000, y: value })),
+        },
+        { kind: "guide", points: mark },
+      ],
+    };
+  });
+  const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes; the slowest command of every ${settings.binMs} ms`;
+  return [
+    picture("recovery", setup, ["How long do commands wait when the leader fails?", load, setup.placed], panels, 1),
+  ];
+}
+
+/** Run files before version 0.6 have no latencies. */
+function throughputPictures({ setup, settings, summary, samples }: RunFile): Picture[] {
   const gap = summary.find(({ metric }) => metric.startsWith("gap"));
   const until = Number(settings.secondsAfter) * 1000;
   const shown = samples.filter(({ x }) => Number(x) <= until);

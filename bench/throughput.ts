@@ -1,24 +1,36 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
 
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
-import { busyMetric, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
+import { equalFloods, floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
+import type { Observed } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { type SweptCluster, sweepSettings, type Variant, variantsOf, withVariant } from "./harness/sweep.ts";
+import { sweepSettings, variantsOf } from "./harness/sweep.ts";
+import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import { originalSetup, originalThroughput } from "./report/original-juno.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric } from "./report/series.ts";
+import { sweepCurve } from "./report/sweep-curve.ts";
 
 export type ThroughputFlags = CommonFlags & WorkloadFlags & SweepFlags & ExtentFlags;
 
 const full = { nodes: [4, 7, 10, 13, 16, 20], runs: 3 };
 const quick = { nodes: [1, 4, 7], runs: 1 };
 
+/** Next to a larger cluster, the others would not fit in memory, and all would have to warm up again for each turn. */
+const alternatingNodesMax = 20;
+const separateNote = `clusters of more than ${alternatingNodesMax} nodes did not take turns with other sizes.`;
+
 const seriesNames = { batched: "client batching (batch test)", single: "leader batching (many test)" } as const;
+
+const ceilingMetric = "estimated ceiling";
+const bytesMetric = "leader's bytes per command";
 
 export const throughputBenchmark: Benchmark<ThroughputFlags> = {
   name: "throughput",
-  headline: /^throughput$/,
+  headline: /^(throughput$|estimated ceiling|leader's bytes)/,
   nodes: "swept",
   measure,
   pictures,
@@ -33,34 +45,43 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   const rows = session.keptRows();
   const [workload, extents] = [workloadOf(flags), extentsOf(flags)];
   const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session));
-  const flood = async (
-    cluster: SweptCluster,
-    { label, nodes, down = 0, open, batch }: Variant,
-    run: number,
-  ): Promise<void> => {
-    const rates: string[] = [];
-    for (const batched of [true, false]) await measureFlood(cluster, { batched, open, batch, ...extents.warmUp });
-    for (const kind of session.random.shuffled(["batched", "single"] as const)) {
-      const figures = await measureFlood(cluster, { batched: kind === "batched", open, batch, ...extents.measured });
+  const entrants = variants.map((variant) => {
+    const { label, nodes, down = 0, open, batch } = variant;
+    const record = (figures: Observed, sending: string, run: number): void => {
+      const series = labelled(label, sending === "batched" ? seriesNames.batched : seriesNames.single);
       const row = (metric: string, unit: string, value: number) =>
-        rows.push({ series: labelled(label, seriesNames[kind]), xName: "nodes", x: nodes, run, metric, unit, value });
+        rows.push({ series, xName: "nodes", x: nodes, run, metric, unit, value });
       row("throughput", "commands/s", figures.commandsPerSecond);
+      row(ceilingMetric, "commands/s", figures.ceiling);
+      row(bytesMetric, "bytes", figures.leaderBytes);
       row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
       row("latency p50 in the flood", "ms", figures.p50Ms);
       row("latency p99 in the flood", "ms", figures.p99Ms);
       row(busyMetric, "%", 100 * figures.busy);
-      rates.push(`${kind} ${Math.round(figures.commandsPerSecond)}/s`);
-    }
-    session.say(`${labelled(`run ${run} of ${runs}, ${nodes} nodes`, label)}: ${rates.join(", ")}`);
+    };
+    const floods = equalFloods(workload, { open, batch, ...extents.measured });
+    return floodEntrant(
+      { name: labelled(`nodes=${nodes}`, label), variant, use: { ...flags, workload }, runs, floods, record },
+      session,
+    );
+  });
+  const settings = {
+    ...settingsOf(workload),
+    ...sweepSettings(flags),
+    nodes: sizes,
+    ...inFlightSetting(entrants),
+    ...extents.settings,
+    runs,
   };
-  const bar = session.bar("clusters", runs * variants.length);
-  let done = 0;
-  // Each run visits all variants, so that load from other processes affects all alike.
-  for (let run = 1; run <= runs; run++) {
-    for (const variant of session.random.shuffled(variants)) {
-      await withVariant(variant, { ...flags, workload }, session, (cluster) => flood(cluster, variant, run));
-      bar(++done);
-    }
+  const groups = Map.groupBy(entrants, ({ variant }) => Math.max(variant.nodes, alternatingNodesMax));
+  const allTurns = [...groups.values()].map((group) => ({ entrants: group, runs, warmUp: extents.warmUp }));
+  session.plan(
+    settings,
+    allTurns.reduce((sum, turns) => sum + estimatedSeconds(turns, session), 0),
+  );
+  for (const turns of allTurns) {
+    await session.saveSoFar();
+    await takeTurns(turns, session);
   }
   // Metrics keep their order, so the throughput is printed first.
   const metrics = [...new Set(rows.map(({ metric }) => metric))];
@@ -70,13 +91,12 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       a.series.localeCompare(b.series, "en", { numeric: true }) ||
       a.run - b.run,
   );
-  const settings = { ...settingsOf(workload), ...sweepSettings(flags), nodes: sizes, ...extents.settings, runs };
   return {
     settings,
     rows,
     samples: [],
     errors: [],
-    notes: [...(session.hosts ? [] : notesFor(sizes)), ...generatorNotes(rows)],
+    notes: [...(session.hosts ? [] : notesFor(sizes)), ...(groups.size > 1 ? [separateNote] : []), ceilingNote],
   };
 }
 
@@ -88,20 +108,55 @@ function notesFor(sizes: readonly number[]): string[] {
   ];
 }
 
-function pictures({ setup, settings, summary }: RunFile): Picture[] {
-  const values = [...new Set(summary.map(({ x }) => Number(x)))].sort((a, b) => a - b);
-  const x = { title: "nodes", values };
+const ceilingNote =
+  "the ceiling is an estimate for a machine for each node: the rate that the busiest thread of this layout allows.";
+
+function pictures(file: RunFile): Picture[] {
+  const { benchmark, setup, settings } = file;
+  const values = [...new Set(file.summary.map(({ x }) => Number(x)))].sort((a, b) => a - b);
+  const curve = values.length === 1 ? sweepCurve(file) : undefined;
+  const { x, summary } = curve ?? { x: { title: "nodes", values }, summary: file.summary };
+  const line = (metric: string) => ({ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }) as const;
   const panel = (title: string, metric: string, unit: string): Panel => ({
     title,
     x,
     y: { title: unit },
-    marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }],
+    marks: [line(metric)],
   });
-  const title = ["How does throughput change with cluster size?", loadTitle(settings), setup.placed] as const;
-  return [
-    picture("throughput", setup, title, [
-      panel("Throughput", "throughput", "commands/s"),
-      panel("Processor time per command and node", "CPU per command and node", "µs"),
-    ]),
+  const measured = panel("Throughput", "throughput", "commands/s");
+  const cost = panel("Processor time per command and node", "CPU per command and node", "µs");
+  const question = curve
+    ? `How does throughput change in a cluster of ${values[0]}?`
+    : "How does throughput change with cluster size?";
+  const title = [question, loadTitle(settings), setup.placed] as const;
+  // Run files before version 0.6 have no ceiling.
+  if (ofMetric(summary, ceilingMetric).length === 0) return [picture(benchmark, setup, title, [measured, cost])];
+  const panels: Panel[] = [
+    {
+      ...measured,
+      title: "Throughput; dashed: estimated ceiling",
+      y: { title: "commands/s (logarithmic)", scale: "log" },
+      marks: [...measured.marks, { ...line(ceilingMetric), dashed: true }],
+    },
+    { ...cost, title: "A node's processor time for a command" },
+    panel("Leader's bytes for a command", bytesMetric, "bytes to the other nodes"),
   ];
+  const heading = [...title, `Dashed: ${ceilingNote}`] as const;
+  if (!hasOriginalLoad(file)) return [picture(benchmark, setup, heading, panels, 2)];
+  const original = originalThroughput.filter((figure) => Number(figure.x) <= Math.max(...values));
+  const compared: Panel = {
+    ...measured,
+    title: "Next to the original Juno, on other hardware",
+    marks: [{ kind: "line", dots: true, points: pointsOf([...ofMetric(summary, "throughput"), ...original]) }],
+  };
+  return [picture(benchmark, setup, [...heading, originalSetup], [compared, ...panels], 2)];
+}
+
+/** Whether the run is a plain `batch test` and `many test` on one machine, with at least two of the original's cluster sizes. */
+function hasOriginalLoad({ settings, setup, summary }: RunFile): boolean {
+  const isPlain = ["open", "batch", "delay", "down", "set"].every((name) => settings[name] === undefined);
+  const shared = ofMetric(summary, "throughput").filter(
+    ({ series, x }) => series === seriesNames.single && originalThroughput.some((figure) => figure.x === x),
+  );
+  return settings.workload === "demo" && settings.keys === 1 && isPlain && !setup.hosts && shared.length > 1;
 }

@@ -11,18 +11,6 @@ import type { AllFlags } from "./all.ts";
 import type { BooksBenchFlags } from "./books.ts";
 import type { CheckFlags } from "./check.ts";
 import {
-  clusterCommand,
-  coresCommand,
-  firstCommand,
-  floodCommand,
-  historyCommand,
-  hostsCommand,
-  latencyCommand,
-  recoveryCommand,
-  scalingCommand,
-  throughputCommand,
-} from "./harness/cluster-commands.ts";
-import {
   commandsFlag,
   commonFlags,
   listFlag,
@@ -34,9 +22,21 @@ import {
   secondsFlag,
   workloadFlags,
 } from "./harness/flags.ts";
-import { gasCommand, hopperCommand, microCommand } from "./harness/part-commands.ts";
 import type { PeersFlags } from "./peers.ts";
 import type { PlotFlags } from "./plot.ts";
+import {
+  clusterCommand,
+  coresCommand,
+  firstCommand,
+  floodCommand,
+  historyCommand,
+  hostsCommand,
+  latencyCommand,
+  recoveryCommand,
+  scalingCommand,
+  throughputCommand,
+} from "./verbs/cluster-commands.ts";
+import { gasCommand, hopperCommand, microCommand } from "./verbs/part-commands.ts";
 
 const checkCommand = buildCommand<CheckFlags, [], Context>({
   loader: async () => {
@@ -183,7 +183,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   },
   docs: {
     brief: "All published figures into one folder; continues after a benchmark fails",
-    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; over an hour" }],
+    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; about 45 minutes" }],
   },
 });
 
@@ -261,17 +261,50 @@ export const benchRoutes: RouteMap<Context> = buildRouteMap<Verb, Context>({
     peers: peersCommand,
     all: allCommand,
   },
-  docs: {
-    brief: "Measure Juno on this machine, or on your hosts",
-    fullDescription: [
-      "Each verb but `cluster` starts its own clusters in temporary folders. It writes figures as JSON and CSV and pictures as SVG and PNG.",
-      "Example:  juno bench first --quick",
-      "          juno bench throughput --nodes 4,7,10 --runs 3",
-    ].join("\n"),
-  },
+  docs: { brief: "Measure Juno on this machine, or on your hosts" },
 });
 
+const tasks: Readonly<Record<string, readonly Verb[]>> = {
+  "Measure clusters that the benchmark starts in temporary folders": [
+    "throughput",
+    "cores",
+    "flood",
+    "latency",
+    "recovery",
+    "first",
+    "scaling",
+    "hosts",
+    "history",
+    "books",
+  ],
+  "Measure your running cluster": ["cluster"],
+  "Measure parts of a node": ["micro", "hopper", "gas"],
+  "Compare with other systems, versions or bounds": ["peers", "against", "check"],
+  "Show and publish results": ["plot", "compare", "all"],
+};
+
+function helpText(): string {
+  const line = (verb: Verb): string => `  ${verb.padEnd(12)}${benchRoutes.getRoutingTargetForInput(verb)?.brief}\n`;
+  const groups = Object.entries(tasks).map(([task, verbs]) => `${task}\n${verbs.map(line).join("")}`);
+  return `${benchRoutes.brief}
+
+Usage:    juno bench VERB ...
+Example:  juno bench first --quick
+          juno bench throughput --nodes 4,7,10 --runs 3
+
+Figures are written as JSON and CSV, and pictures as SVG and PNG. After a verb, --help prints its flags and examples.
+
+COMMANDS
+
+${groups.join("\n")}`;
+}
+
 export const runBench: RunBench = async (context, args) => {
+  if (args.every((word) => word === "--help" || word === "-h")) {
+    context.process.stdout.write(helpText());
+    context.process.exitCode = exitCodes.ok;
+    return;
+  }
   const application = buildApplication(benchRoutes, {
     name: "juno bench",
     versionInfo: { currentVersion: junoVersion() },

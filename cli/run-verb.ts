@@ -58,6 +58,7 @@ const loaders: Readonly<Record<Verb, () => Promise<Target>>> = {
   client: async () => (await import("./members/member-commands.ts")).clientRoutes,
   admin: async () => (await import("./members/admin-commands.ts")).adminRoutes,
   readonly: async () => (await import("./members/admin-commands.ts")).readonlyRoutes,
+  application: async () => (await import("./members/version-commands.ts")).applicationRoutes,
   rules: async () => (await import("./members/admin-commands.ts")).rulesCommand,
   publishers: async () => (await import("./members/role-commands.ts")).publishersCommand,
   quota: async () => (await import("./members/role-commands.ts")).quotaCommand,

@@ -28,6 +28,7 @@ export const briefs = {
   keys: "Make, show and replace keys",
   change: "Show, sign and submit a change that several admins approve",
   rules: "Show the rules version, which decides the outcomes of commands, or switch to a newer one",
+  application: "Show or upgrade the module of a cluster that runs its own state machine",
   publishers: "Set who may publish the first version of a module",
   quota: "Show or set how many bytes each client may add to the state",
   demo: "Turn the demo's ownerless accounts off and on",
@@ -43,14 +44,13 @@ export const briefs = {
 export type Verb = keyof typeof briefs;
 
 const tasks: Readonly<Record<string, readonly Verb[]>> = {
-  "Get started": ["up", "repl", "send", "status", "down"],
+  "Get started": ["up", "repl", "send", "status", "down", "bench"],
   "Write and use contracts": ["new", "hopper", "contract", "books", "deal"],
   "Read and check the ledger": ["entries", "mirror", "receipt", "verify", "audit"],
-  "Set up and run nodes": ["init", "found", "start", "gateway", "config", "export"],
+  "Set up and run nodes": ["init", "found", "start", "gateway", "config", "export", "version"],
   "Manage members and keys": ["member", "client", "admin", "keys", "change"],
-  "Set what the cluster allows": ["rules", "publishers", "quota", "demo", "readonly"],
+  "Set what the cluster allows": ["rules", "application", "publishers", "quota", "demo", "readonly"],
   "Back up and recover": ["backup", "restore", "rejoin", "recover"],
-  "Measure and report": ["bench", "version"],
 };
 
 export const about = "A replicated ledger that survives Byzantine faults";

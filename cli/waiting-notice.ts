@@ -2,7 +2,9 @@
 
 import type { JunoClient } from "../client/client.ts";
 import type { ClientStatus } from "../client/client-status.ts";
+import { replacedText } from "../client/job.ts";
 import { juno } from "../config/juno-command.ts";
+import { otherCluster } from "../wire/envelope.ts";
 import { visible } from "./print-data.ts";
 
 /** Milliseconds before the notice: an election may take two seconds. */
@@ -18,6 +20,8 @@ export function noticeWhileWaiting(client: JunoClient, say: (line: string) => vo
 export function waitingFor({ validators, silentRounds, readOnly }: ClientStatus): string {
   if (readOnly !== "")
     return `the cluster is read-only, and accepts commands again when an admin turns that off: ${visible(readOnly)}`;
+  const reached = validators.filter(({ connected, lastFailure }) => connected || lastFailure === otherCluster);
+  if (reached.length > 0 && reached.every(({ lastFailure }) => lastFailure === otherCluster)) return replacedText;
   const up = validators.filter(({ connected }) => connected).length;
   const away = validators.filter(({ connected }) => !connected);
   const failure = away.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure;

@@ -1,4 +1,5 @@
 /** A client's report about its connections and commands. */
+import { otherCluster } from "../wire/envelope.ts";
 import { newestOf } from "./core/state.ts";
 import type { Session } from "./session.ts";
 
@@ -38,7 +39,7 @@ export function statusOf({ links, core }: Session): ClientStatus {
     validators: [...links.stats()].map(([id, { connected, lastFailure, queuedBytes }]) => ({
       id,
       connected,
-      lastFailure,
+      lastFailure: core.notices.has(id) ? otherCluster : lastFailure,
       queuedBytes,
       late: matching.late.get(id) ?? 0,
       disagreed: matching.disagreed.get(id) ?? 0,

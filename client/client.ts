@@ -22,6 +22,7 @@
  * cancelled may still take effect. `ledger.ts` offers the same with decoded results.
  */
 
+import { checkMs } from "../config/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { publicKeyOf } from "../pools/public-key.ts";
@@ -30,6 +31,7 @@ import { sha256 } from "../pools/sha256.ts";
 import type { OutsideKey } from "../pools/signing-key.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
+import { copyOf } from "../sdk/copy-of.ts";
 import { type ListedMember, namedMembersOf } from "../sdk/named-members.ts";
 import type { Fits, Names } from "../sdk/unknown-names.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
@@ -37,11 +39,12 @@ import { helloIdOf } from "../wire/answer-tree.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import { faultyMax } from "../wire/quorum.ts";
-import type { Checked, ClientId, Genesis, NodeId } from "../wire/types.ts";
+import { type Checked, type ClientId, type Digest, type Genesis, type NodeId, sameBytes } from "../wire/types.ts";
 import { urlsOf } from "./addresses.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
 import { createIdentity, type Identity } from "./core/identity.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
+import { stuckMs } from "./core/spare-nodes.ts";
 import { answeringNodes, type Config, type Limits, newestOf } from "./core/state.ts";
 import type { AgreedResult, OnSigned } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
@@ -69,17 +72,19 @@ export type ConnectOptions = {
    * Connects only to this node, such as a read replica, and believes what it says. Without it, f+1 validators have to agree on each
    * answer.
    */
-  readonly trust?: number;
+  readonly trust?: number | undefined;
   /** For `tls+tcp` URLs. */
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions | undefined;
   /** Default: `simd`. */
-  readonly engine?: EngineName;
-  readonly limits?: Partial<Limits>;
+  readonly engine?: EngineName | undefined;
+  readonly limits?: Partial<Limits> | undefined;
   /**
    * The newest configuration that this client has verified, to begin with; without it, that of the genesis. `onChange` gets each newer
    * one that f+1 of its validators confirm, to be stored: while a client knows only an old configuration, stolen keys of removed validators can deceive it.
    */
-  readonly configuration?: { readonly newest: InForce | undefined; readonly onChange: (newest: InForce) => void };
+  readonly configuration?:
+    | { readonly newest: InForce | undefined; readonly onChange: (newest: InForce) => void }
+    | undefined;
 };
 
 export type SendOptions = {
@@ -133,7 +138,7 @@ export type JunoClient = Warned & {
    * old. They then get a new number, or reject with `TooOldToTell` if nobody knows whether they took effect.
    */
   pass(envelopes: readonly Uint8Array[], options?: SendOptions): Promise<AgreedResult>[];
-  /** Reads payloads as fast as they can be sent; resolves when every command has its receipt. */
+  /** Copies a list at once, and reads any other iterable as fast as it can send; resolves when every command has its receipt. */
   flood(payloads: Iterable<Payload>, options: FloodOptions): Promise<void>;
   /**
    * Asks the state machine a question, without an entry in the log. The question is in the state machine's own language, up to 8 KiB.
@@ -163,12 +168,21 @@ export const limitsDefault: Limits = {
   lateMs: 250,
   chunkRequestsMax: 1000,
   chunkBytesMax: 1024 * 1024,
+  stuckMs,
+  checkMs,
 };
 
 /** The waits of a client whose cluster has this `timeoutScale`. */
 export function scaledLimits(scale = 1): Limits {
   const { minMs, maxMs, lateMs } = limitsDefault;
-  return { ...limitsDefault, minMs: scale * minMs, maxMs: scale * maxMs, lateMs: scale * lateMs };
+  return {
+    ...limitsDefault,
+    minMs: scale * minMs,
+    maxMs: scale * maxMs,
+    lateMs: scale * lateMs,
+    stuckMs: scale * stuckMs,
+    checkMs: scale * checkMs,
+  };
 }
 
 const { object, number } = kinds;
@@ -213,7 +227,7 @@ function clockMicros(): number {
 
 /** Starts to dial all validators, and does not wait for them. Rejects with one line if a URL or the engine cannot be used. */
 export async function connect(options: ConnectOptions): Promise<JunoClient> {
-  const { secretSeed } = options;
+  const secretSeed = copyOf(options.secretSeed);
   return connectWith(options, (curve) => ({
     publicKey: publicKeyOf(secretSeed),
     sign: saltedSigner(curve, secretSeed),
@@ -222,13 +236,14 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
 
 /** Like `connect`, for a key that may be outside of this process. Its signatures need not be salted, so such a client only reads. */
 export async function connectWith(
-  options: Omit<ConnectOptions, "secretSeed">,
+  given: Omit<ConnectOptions, "secretSeed">,
   keyOf: (curve: Curve) => OutsideKey,
 ): Promise<JunoClient> {
+  const warnings = [...checkOptions(given, connectNames), ...checkOptions(given.limits, limitNames, "limits.")];
+  const cluster = clusterIdOf(sha256, given.genesis);
+  const options = copyOfOptions(given, cluster);
   const { genesis } = options;
-  const warnings = [...checkOptions(options, connectNames), ...checkOptions(options.limits, limitNames, "limits.")];
   const [engine, curve] = await Promise.all([engineNamed(options.engine ?? "simd"), loadCurve()]);
-  const cluster = clusterIdOf(sha256, genesis);
   // The one place where a member's id becomes a client's.
   const client = options.client as ClientId;
   const key = keyOf(curve);
@@ -255,13 +270,21 @@ export async function connectWith(
     sendBatch: (payloads, sendOptions) => sendEach(payloads, true, sendOptions),
     sendMany: (payloads, sendOptions) => sendEach(payloads, false, sendOptions),
     pass: (envelopes, sendOptions) => {
-      const commands = envelopes.map((envelope, position) => ({ position, envelope, ...identity.read(envelope) }));
+      const commands = copyOf(envelopes).map((envelope, position) => ({
+        position,
+        envelope,
+        ...identity.read(envelope),
+      }));
       return receiptsOf(commands.length, (each) => run(session, { commands }, sendOptions, sendNames, each));
     },
     flood: (payloads, floodOptions) =>
       run(
         session,
-        { payloads: encodeAll(payloads), batched: floodOptions.batched, isStream: true },
+        {
+          payloads: encodeAll(Array.isArray(payloads) ? copyOf(payloads) : payloads),
+          batched: floodOptions.batched,
+          isStream: true,
+        },
         floodOptions,
         floodNames,
         floodOptions,
@@ -275,7 +298,8 @@ export async function connectWith(
       pending.holds.add(hold);
       return { [Symbol.dispose]: () => void pending.holds.delete(hold) };
     },
-    completeReceipt: (draft, wanted) => {
+    completeReceipt: (...args) => {
+      const [draft, wanted] = copyOf(args);
       // One after the other: a node keeps only a client's newest request for the log.
       const receipt = lastReceipt.then(() => completeReceipt(session, identity, genesis, draft, wanted));
       lastReceipt = receipt.catch(() => undefined);
@@ -286,6 +310,16 @@ export async function connectWith(
     close,
     [Symbol.asyncDispose]: close,
   };
+}
+
+/** The clients of one cluster share a copy of its genesis, which lists every one of them. */
+let lastCopied: { readonly cluster: Digest; readonly genesis: Genesis } | undefined;
+
+function copyOfOptions(given: Omit<ConnectOptions, "secretSeed">, cluster: Digest): Omit<ConnectOptions, "secretSeed"> {
+  const { genesis, client, urls, trust, tls, engine, limits, configuration } = given;
+  if (lastCopied === undefined || !sameBytes(lastCopied.cluster, cluster))
+    lastCopied = { cluster, genesis: copyOf(genesis) };
+  return { ...copyOf({ client, urls, trust, tls, engine, limits, configuration }), genesis: lastCopied.genesis };
 }
 
 /** Throws one line if too few validators are listed. */

@@ -27,7 +27,7 @@ export type { ConfigurationFile } from "../wire/configuration-json.ts";
 export type { ConnectOptions, SendOptions } from "./client.ts";
 export type { ClientStatus } from "./client-status.ts";
 export type { ContractCall } from "./contracts/encode-call.ts";
-export { ConflictingChanges, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "./job.ts";
+export { ClusterReplaced, ConflictingChanges, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "./job.ts";
 export {
   type CallOptions,
   type Command,

@@ -67,6 +67,18 @@ export class ReadOnly extends StillPending {
   }
 }
 
+export const replacedText =
+  "another cluster answers at the validators' addresses: this one was recovered or created again. Get the new genesis.json and this client's new folder";
+
+/** The client's genesis is not that of the nodes. Its `requests` may have taken effect in the old cluster. */
+export class ClusterReplaced extends StillPending {
+  constructor(requests: readonly RequestId[]) {
+    super(requests, new Error(replacedText));
+    this.message = replacedText;
+    this.name = "ClusterReplaced";
+  }
+}
+
 /** Nothing that validators say can be believed any more: they confirm two different members. What was sent may still take effect. */
 export class ConflictingChanges extends Error {
   override name = "ConflictingChanges";

@@ -13,6 +13,7 @@ import { resolveNames, warningsOfNames } from "../hopper/json/member-names.ts";
 import {
   checkCommand,
   checkOptions,
+  checkText,
   commandGuards,
   kinds,
   knownPart,
@@ -22,6 +23,7 @@ import {
   type Warned,
   warned,
 } from "../sdk/check-options.ts";
+import { copyOf } from "../sdk/copy-of.ts";
 import { toJson } from "../sdk/native-values.ts";
 import { principalOf } from "../sdk/sign-call.ts";
 import type { Fits, Names } from "../sdk/unknown-names.ts";
@@ -145,7 +147,8 @@ const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: n
 export function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
   const inTurn = inGivenOrder();
-  const send = async (given: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
+  const send = async (given: Command, givenOptions?: SendOptions & ReceiptOption): Promise<Result> => {
+    const options = copyOf(givenOptions);
     const { known: command, warnings } = checked(given);
     warnings.push(...checkOptions(options, sendNames));
     const encoded = isPayload(command) ? command : payloadOf(client, known, command);
@@ -157,7 +160,8 @@ export function ledgerOf(client: JunoClient): Ledger {
   };
   return {
     send,
-    sendAll: async (given, options) => {
+    sendAll: async (given, givenOptions) => {
+      const options = copyOf(givenOptions);
       const [read, warnings] = [given.map(checked), checkOptions(options, batchNames)];
       const commands = read.map((one) => one.known);
       const encoded = commands.every(isPayload)
@@ -197,6 +201,7 @@ function questionOf(
   expression: string | Uint8Array,
   warnings: string[],
 ): string | Uint8Array {
+  if (typeof expression === "string") checkText("question", expression);
   if (client.hasApplication || expression instanceof Uint8Array)
     return Buffer.concat([`${module}\n`, expression].map(encodeQuestion));
   const named = resolveNames(client.members(), expression);
@@ -235,7 +240,7 @@ function isPayload(command: Command): command is string | Uint8Array {
 }
 
 function checked(command: Command): { readonly known: Command; readonly warnings: string[] } {
-  return isPayload(command) ? { known: command, warnings: [] } : checkCommand(command);
+  return isPayload(command) ? { known: copyOf(command), warnings: [] } : checkCommand(command);
 }
 
 async function payloadOf(client: JunoClient, known: KnownModules, command: Command): Promise<string | Uint8Array> {

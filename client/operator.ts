@@ -13,6 +13,7 @@ import { type SigningKey, signWith } from "../pools/signing-key.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import type { InForce } from "../wire/configuration.ts";
 import type { NodeReport } from "../wire/configuration-poll.ts";
+import { otherClusterNotice } from "../wire/other-cluster.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
   type ClientId,
@@ -24,6 +25,7 @@ import {
 } from "../wire/types.ts";
 import { limitsDefault } from "./client.ts";
 import { createIdentity } from "./core/identity.ts";
+import { ClusterReplaced } from "./job.ts";
 import { closeSession, dispatch, openSession, runJob } from "./session.ts";
 
 /** Under which client id a member signs, and its secret key. */
@@ -101,10 +103,11 @@ export function connectOperator(options: OperatorOptions): Operator {
     given: options.urls,
     tls: options.tls,
     hello: identity.hello,
-    onLink: ({ kind, node }) => {
+    onLink: (event) => {
+      const { kind, node } = event;
       if (kind === "opened") reached.add(node);
       else if (kind === "closed") closes.set(node, (closes.get(node) ?? 0) + 1);
-      else closes.delete(node);
+      else if (event.kind === "frame" && !sameBytes(event.frame, otherClusterNotice)) closes.delete(node);
     },
     onConfigured: ({ entry }) => entry && committed.push(entry.command),
     onConfirmed: options.onChange,
@@ -163,6 +166,7 @@ export function connectOperator(options: OperatorOptions): Operator {
         isLate = ++turns >= turnsMin && waited >= waitMs;
         if (isLate && waited >= busyMs) break;
       } while (!nodes().every((node) => isDone(node, isLate)));
+      if (follower.reports.size === 0 && core.notices.size > 0) throw new ClusterReplaced([]);
       const entries = nodes().map((node) => {
         const isOld = refuses(node) && follower.newest.configuration.index === 0;
         return [node, { report: follower.reports.get(node), reached: reached.has(node), isOld }] as const;

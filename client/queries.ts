@@ -5,7 +5,7 @@ import { dispatch, type Session } from "./session.ts";
 export type { Answer };
 
 export type AskOptions = {
-  /** The answer is from this log index or a later one. With a receipt's index, it shows what that command did. */
+  /** The answer is from this log index or a later one. It is never older than this client's earlier results and answers. */
   readonly atLeast?: number;
   /** Ends the waiting: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal;

@@ -19,7 +19,7 @@ import { type Effect, type Event, tickMs } from "./core/protocol.ts";
 import type { Answer, Query } from "./core/queries.ts";
 import { type Config, createState, newestOf, type State } from "./core/state.ts";
 import { step } from "./core/step.ts";
-import { ConflictingChanges, errorOf, errorOfJob, type OnSigned, StillPending } from "./job.ts";
+import { ClusterReplaced, ConflictingChanges, errorOf, errorOfJob, type OnSigned, StillPending } from "./job.ts";
 
 export type SessionConfig = {
   readonly core: Omit<Config, "dialed">;
@@ -63,6 +63,8 @@ type Running = JobHandlers & {
   readonly refused: Error[];
   /** True once one of its commands has ended. */
   isBegun: boolean;
+  /** It is cancelled because another cluster answers. */
+  isReplaced?: true;
   /** The error of a caller's function. */
   thrown: Error | undefined;
 };
@@ -113,6 +115,7 @@ export function openSession(config: SessionConfig): Session {
   };
   const links = openLinks({
     ...{ urls, given, hello, ...(tls && { tls }) },
+    checkMs: config.core.limits.checkMs,
     otherwise: (node) => clientsUrlOf(newestOf(core).configuration, node),
     onOpen: (node) => onEvent({ kind: "opened", node }),
     onClose: (node) => onEvent({ kind: "closed", node }),
@@ -139,13 +142,17 @@ export function closeSession(session: Session, reason: Error = new Error("the cl
     clearInterval(ticker);
     ticker = undefined;
   }
+  cancelAll(session, reason);
+  session.closing ??= session.links.close(0);
+  return session.closing;
+}
+
+function cancelAll(session: Session, reason: Error): void {
   for (const job of [...session.jobs.keys()]) dispatch(session, { kind: "cancel", job });
   for (const [query, { reject }] of session.queries) {
     dispatch(session, { kind: "forget", query });
     reject(reason);
   }
-  session.closing ??= session.links.close(0);
-  return session.closing;
 }
 
 /** Resolves when each command has its end. Rejects with `StillPending` if the signal or `closeSession` ends the waiting. */
@@ -216,6 +223,10 @@ function carryOut(session: Session, effect: Effect): void {
     case "confirmed":
       config.onConfirmed?.(effect.inForce);
       return;
+    case "replaced":
+      for (const running of session.jobs.values()) running.isReplaced = true;
+      cancelAll(session, new ClusterReplaced([]));
+      return;
     case "conflict":
       void closeSession(session, new ConflictingChanges(effect.reason));
       return;
@@ -275,6 +286,7 @@ function finishJob(
   if (thrown !== undefined) done.reject(asError(thrown));
   else if (refused.length > 0) done.reject(errorOfJob(refused, requests, job.count));
   else if (isComplete) done.resolve();
+  else if (running.isReplaced) done.reject(new ClusterReplaced(requests));
   else done.reject(cancelError(session, running, requests, isBegun));
 }
 

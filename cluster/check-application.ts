@@ -4,34 +4,38 @@
  *     const checked = await checkApplication("store.mjs", ["set a 1", "delete a"], ["get a"]);
  *     if (!checked.ok) throw new Error(checked.reason);
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { loadApplication } from "../config/files/application-file.ts";
 import { type ApplicationResult, type CreateApplication, startApplication } from "../state-machine/application.ts";
 import type { Checked } from "../wire/types.ts";
+import { type Call, flawInOtherSurroundings } from "./check-surroundings.ts";
 
 type Payload = string | Uint8Array;
-type Run = { place: string; impure?: string };
+type Run = { place: string; impure?: string; readonly calls: Call[] };
 
 const firstTime = Date.UTC(2030, 0, 1);
 
 /**
  * Runs the commands twice: straight through, and with a restart from a snapshot after each. Both runs answer all `questions` after each
  * command. Returns the commands' results, or names the first difference. Commands are from client 0, one second apart, from index 1 on.
+ * Further runs, in processes of their own, have other time zones and locales.
  */
 export async function checkApplication(
   file: string,
   commands: readonly Payload[],
   questions: readonly Payload[] = [],
 ): Promise<Checked<readonly ApplicationResult[]>> {
+  const payloads = structuredClone([commands, questions] as const);
   // Two copies of the module, as on two nodes: they share no variables, and each runs its own top level.
   const [one, other] = [await loadApplication(file), await loadApplication(file)];
   if (!one.ok) return one;
   if (!other.ok) return other;
-  const run: Run = { place: "create" };
-  using _watching = watchGlobals(run);
+  const run: Run = { place: "create", calls: [] };
   try {
-    const value = runTwice(run, [one.value.create, other.value.create], commands, questions);
-    return run.impure === undefined ? { ok: true, value } : { ok: false, reason: run.impure };
+    const value = runTwice(run, [one.value.create, other.value.create], ...payloads);
+    const reason = run.impure ?? flawInOtherSurroundings(one.value.bytes, run.calls);
+    return reason === undefined ? { ok: true, value } : { ok: false, reason };
   } catch (error) {
     return { ok: false, reason: run.impure ?? `${run.place}: ${error instanceof Error ? error.message : error}` };
   }
@@ -43,6 +47,7 @@ function runTwice(
   commands: readonly Payload[],
   questions: readonly Payload[],
 ): ApplicationResult[] {
+  using _watching = watchGlobals(run);
   const straight = startApplication(create);
   let restarted = startApplication(createOther);
   const first = straight.snapshot();
@@ -51,6 +56,7 @@ function runTwice(
     const place = named("command", command, i);
     run.place = place;
     const context = { client: 0, index: i + 1, time: firstTime + 1000 * i };
+    run.calls.push({ place, bytes: bytesOf(command), context });
     const before = straight.snapshot();
     const result = straight.apply(bytesOf(command), context);
     requireSameResult(result, restarted.apply(bytesOf(command), context));
@@ -65,6 +71,7 @@ function runTwice(
     requireSame(after, restarted.snapshot(), "create does not restore the snapshot after it");
     for (const [j, question] of questions.entries()) {
       run.place = `${named("question", question, j)} after ${place}`;
+      run.calls.push({ place: run.place, bytes: bytesOf(question) });
       requireSameResult(straight.query(bytesOf(question)), restarted.query(bytesOf(question)));
       requireSame(after, straight.snapshot(), "it changes the state");
     }
@@ -94,11 +101,18 @@ function named(kind: string, payload: Payload, position: number): string {
 /** Two runs may read the same millisecond, or take the same side of a coin, so the calls themselves count. No other code runs meanwhile. */
 function watchGlobals(run: Run): Disposable {
   const restoring = new DisposableStack();
-  const watch = <Key extends string>(owner: Record<NoInfer<Key>, object>, key: Key, name: string): void => {
+  const watch = <Key extends string>(
+    owner: Record<NoInfer<Key>, object>,
+    key: Key,
+    name: string,
+    hasLocale = false,
+  ): void => {
     const original = owner[key];
     const record = (args: readonly unknown[]): readonly unknown[] => {
       if (args.length === 0)
         run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
+      if (hasLocale && args[1] === undefined)
+        run.impure ??= `${run.place}: calls ${name}, which depends on the locale; compare with < instead`;
       return args;
     };
     if (typeof original !== "function") throw new Error(`assert: ${name} is a function`);
@@ -112,5 +126,7 @@ function watchGlobals(run: Run): Disposable {
   watch(performance, "now", "performance.now()");
   watch(Date, "now", "Date.now()");
   watch(globalThis, "Date", "new Date()");
+  // Most texts have the same order in all locales.
+  watch(String.prototype, "localeCompare", "localeCompare()", true);
   return restoring;
 }

@@ -12,6 +12,7 @@
  */
 import { setFlagsFromString } from "node:v8";
 import type { Logger } from "pino";
+import { readVersion } from "../config/files/application-versions.ts";
 import { isTemporary } from "../config/files/encrypted-key.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { lockFolder } from "../ledger/store/lock.ts";
@@ -58,7 +59,8 @@ const reachedEveryMs = 60_000;
  * Starts the node, unless `stop` aborts before it runs; after that the caller stops it. `configuration: true` marks a reason that a
  * change of the configuration removes.
  */
-export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
+export async function runNode(given: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
+  const config = structuredClone(given);
   const logger = await loggerOf(config);
   const setup = setUpNode(config);
   if (!setup.ok) return { ok: false, reason: setup.reason, configuration: !isTemporary(setup) };
@@ -66,8 +68,13 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
   if (!lock.ok) return { ok: false, reason: lock.reason, configuration: false };
   let node: RunningNode | undefined;
   let replayed: Replayed = { applied: 0, total: 0 };
-  const status = async (wanted?: Wanted): Promise<NodeStatus> =>
-    node === undefined ? startingStatus(setup.value, replayed) : node.status(wanted);
+  let needed: string | undefined;
+  const status = async (wanted?: Wanted): Promise<NodeStatus> => {
+    if (needed !== undefined && readVersion(config.node.application ?? "", needed) !== undefined) needed = undefined;
+    return node === undefined || needed !== undefined
+      ? startingStatus(setup.value, replayed, needed)
+      : node.status(wanted);
+  };
   let control: Closable | undefined;
   let http: Closable | undefined;
   const showReplay = progressOf(logger);
@@ -76,7 +83,10 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     control = await serveControl(controlPath(config.node.data), status);
     http = await openHttp(config, setup.value, () => status("brief"), logger);
     const events: Omit<NodeEvents, "onRestart"> = {
-      onNote: ({ level, text, facts }) => logger[level](facts, text),
+      onNote: ({ level, text, facts }) => {
+        needed = Object(facts).startNeeds ?? needed;
+        logger[level](facts, text);
+      },
       onStore: (durable) => {
         const flaw = flawOfOldStore(config.node.key, durable);
         if (flaw !== undefined) throw new Error(flaw);
@@ -98,7 +108,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
   const tuning = tuneHeapLater();
   const running = node;
   const report = (): void => {
-    running.status().then(
+    running.status(setup.value.application === undefined ? "everything" : "brief").then(
       (status) => logger.info({ status }, "status, as asked for by SIGUSR2"),
       () => undefined,
     );

@@ -1,7 +1,5 @@
 /** Reads the key and the genesis of a configured node or client, and checks them against each other. */
-import { sha256 } from "../pools/sha256.ts";
-import { clusterIdOf } from "../wire/genesis.ts";
-import { type Checked, type Genesis, type Member, sameBytes } from "../wire/types.ts";
+import { type Checked, type Member, sameBytes } from "../wire/types.ts";
 import type { AdminConfig } from "./admin-config.ts";
 import type { ClientConfig } from "./client-config.ts";
 import { type Founding, readGenesisFile } from "./files/genesis-file.ts";
@@ -61,9 +59,9 @@ export function readAdminIdentity(config: AdminConfig): Checked<Identity> {
 type Listed = "validators" | "clients" | "admins";
 
 /** The members that the newest configuration known here lists: it is in a file, once that was changed. */
-function membersIn(group: Listed, self: Self): (genesis: Genesis) => readonly Member[] {
-  return (genesis) => {
-    const known = newestKnown(self, clusterIdOf(sha256, genesis));
+function membersIn(group: Listed, self: Self): (founding: Founding) => readonly Member[] {
+  return ({ genesis, clusterId }) => {
+    const known = newestKnown(self, clusterId);
     return (known?.configuration ?? genesis)[group];
   };
 }
@@ -73,7 +71,7 @@ function readLater(self: Self, group: Listed): Checked<Identity> | undefined {
   const founding = readGenesisFile(self.genesis);
   const pair = readKeyFile(self.key, self.passphraseCommand);
   if (!founding.ok || !pair.ok) return undefined;
-  const members = membersIn(group, self)(founding.value.genesis);
+  const members = membersIn(group, self)(founding.value);
   if (members.some(({ id, publicKey }) => id === self.id || sameBytes(publicKey, pair.value.publicKey)))
     return undefined;
   return { ok: true, value: { ...founding.value, ...pair.value } };
@@ -84,13 +82,13 @@ type Self = KeyPlace & { readonly id: number; readonly name: string; readonly ge
 function readIdentity(
   section: string,
   self: Self,
-  membersOf: (genesis: Genesis) => readonly Member[],
+  membersOf: (founding: Founding) => readonly Member[],
 ): Checked<Identity> {
   const founding = readGenesisFile(self.genesis);
   if (!founding.ok) return founding;
   const pair = readKeyFile(self.key, self.passphraseCommand);
   if (!pair.ok) return pair;
-  const members = membersOf(founding.value.genesis);
+  const members = membersOf(founding.value);
   const member = members.find(({ id }) => id === self.id);
   if (member === undefined) {
     const ids = members.map(({ id }) => id).join(", ");

@@ -17,6 +17,7 @@ type LinksConfig = {
   readonly otherwise?: (node: NodeId) => string | undefined;
   /** For `tls+tcp` URLs. */
   readonly tls?: TlsOptions;
+  readonly checkMs?: number | undefined;
   /** The first frame on each new connection. */
   readonly hello?: (node: NodeId) => Uint8Array;
   readonly onOpen: (node: NodeId) => void;
@@ -45,6 +46,9 @@ export type Links = {
 
 /** More than all commands under way and one repeat of them, so that nothing is ever dropped from the queue. */
 const queueBytesMax = 32 * 1024 * 1024;
+
+/** At `timeoutScale` 1, frames may go out for this long with nothing coming back before a second connection is tried. */
+export const checkMs = 2_000;
 
 type Link = { readonly url: string; readonly dialer: Dialer };
 
@@ -126,7 +130,7 @@ function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => bo
     ...(config.tls === undefined ? {} : { tls: config.tls }),
     limits: { handshakeMs: 5000, frameMs: 30_000, frameBytesMax, queueBytesMax, queueFramesMax: 65_536 },
     backoffMs: { min: 50, max: 1000 },
-    checkMs: 2000,
+    checkMs: config.checkMs ?? checkMs,
     keepMs: 0,
     ...(config.hello === undefined ? {} : { greeting: config.hello(node) }),
     onOpen: () => isOurs() && config.onOpen(node),

@@ -2,16 +2,17 @@
  * The two rounds of agreement: Q equal AERs lock a point and let this node vote to commit it; Q equal CVs commit it.
  * Source: docs/internals/replication.md, Certify, Commit.
  */
-import type { Certificate } from "../wire/types.ts";
+import type { Certificate, NodeId } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
 import { isActive } from "./change.ts";
 import { enterTerm } from "./election.ts";
 import { propose } from "./lead.ts";
 import { commitTo, holds } from "./log.ts";
-import type { Effect, Outgoing } from "./protocol.ts";
+import { beginRepeat, isLongStalled } from "./pacing/round-time.ts";
+import type { Effect, Outgoing, Recipients } from "./protocol.ts";
 import { commitIndexOf, comparePoints, pointOf, type State } from "./state.ts";
 import { hashAt, lastHash, lastIndex } from "./tail.ts";
-import { acknowledgement, commitVote } from "./votes.ts";
+import { acknowledgement, commitVote, passCertificate, recipientsOfVote } from "./votes.ts";
 
 /** Q validators have acknowledged a point. */
 export function onReplicated(state: State, certificate: Certificate): Effect[] {
@@ -22,6 +23,7 @@ export function onReplicated(state: State, certificate: Certificate): Effect[] {
     if (pending === undefined || comparePoints(certificate, pending) > 0) state.pendingReplication = certificate;
     return effects;
   }
+  effects.push(...passCertificate(state, "replication", certificate));
   const release = [commitVote(state, certificate)];
   if (comparePoints(certificate, pointOf(state, state.lock)) <= 0) {
     // An earlier batch of this term: the lock, which is further on, covers it.
@@ -41,6 +43,7 @@ export function onCommitted(state: State, certificate: Certificate): Effect[] {
   if (certificate.index < commitIndex) return [];
   if (certificate.index === commitIndex) return conflictsWithCommit(state, certificate);
   const effects = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
+  effects.push(...passCertificate(state, "commit", certificate));
   if (holds(state, certificate)) return [...effects, ...commitTo(state, certificate), ...propose(state)];
   const pending = state.pendingCommit;
   if (pending === undefined) state.sync.fetchTick = state.tick;
@@ -76,14 +79,39 @@ export function retryPending(state: State): Effect[] {
   return effects;
 }
 
+/** To be called at heartbeats. After a long stall the votes go to all, since the leader may be withholding the certificates. */
+export function repeatVotesIfDue(state: State): Effect[] {
+  if (!beginRepeat(state)) return [];
+  const lock = openLock(state);
+  const votes = repeatVotes(state, isLongStalled(state) ? "everyone" : recipientsOfVote(state));
+  return lock === undefined ? votes : [...passCertificate(state, "replication", lock), ...votes];
+}
+
+/** A peer has connected. It may have restarted, and it got no certificates while it was away. */
+export function repeatFor(state: State, node: NodeId): Effect[] {
+  const { commit, origin, validators } = state;
+  if (!validators.includes(node)) return [];
+  const lock = openLock(state);
+  return [
+    ...(commit !== undefined && commit.index > origin.index ? passCertificate(state, "commit", commit, [node]) : []),
+    ...(lock === undefined ? [] : passCertificate(state, "replication", lock, [node])),
+    ...repeatVotes(state, [node]),
+  ];
+}
+
+/** The lock, if it is of this term and not committed. */
+function openLock({ lock, term, tail }: State): Certificate | undefined {
+  return lock?.term === term && lock.index > tail.base ? lock : undefined;
+}
+
 /** Repeats this node's newest votes of this term on uncommitted entries: messages get lost. */
-export function repeatVotes(state: State): Effect[] {
+function repeatVotes(state: State, to: Recipients): Effect[] {
   const index = lastIndex(state.tail);
   const commitIndex = commitIndexOf(state);
   const release: Outgoing[] = [];
   if (index > commitIndex && state.acknowledged === index)
-    release.push(acknowledgement(state, index, lastHash(state.tail)));
-  const { lock } = state;
-  if (lock !== undefined && lock.term === state.term && lock.index > commitIndex) release.push(commitVote(state, lock));
+    release.push(acknowledgement(state, index, lastHash(state.tail), to));
+  const lock = openLock(state);
+  if (lock !== undefined) release.push(commitVote(state, lock, to));
   return release.length === 0 ? [] : [{ kind: "write", write: {}, release }];
 }

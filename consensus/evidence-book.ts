@@ -36,7 +36,7 @@ export type EvidenceBook = {
 };
 
 /** `conflict`: a validator signed two hashes for one term and index; both votes with their signatures. */
-type Counted =
+export type Counted =
   | { readonly kind: "counted" }
   | { readonly kind: "certified"; readonly certificate: Certificate }
   | { readonly kind: "conflict"; readonly first: Said; readonly second: Said };
@@ -49,8 +49,8 @@ export function createEvidenceBook(quorum: number, committedUpTo: LogIndex): Evi
 export function count(book: EvidenceBook, kind: VoteKind, vote: PointVote, signature: Signature): Counted {
   const { term, index, hash, node } = vote;
   if (index <= book.committedUpTo) return { kind: "counted" };
-  const place = `${kind} ${term} ${index}`;
-  const point = `${place} ${textOfBytes(hash)}`;
+  const place = placeOf(kind, vote);
+  const point = pointAt(place, hash);
   const said = book.said.get(node) ?? new Map<string, Said>();
   book.said.set(node, said);
   const before = said.get(place);
@@ -68,6 +68,30 @@ export function count(book: EvidenceBook, kind: VoteKind, vote: PointVote, signa
   open.certified = true;
   const endorsements = endorsementsOf(open.signatures, book.quorum);
   return { kind: "certified", certificate: { term, index, hash, endorsements } };
+}
+
+/** Records a verified certificate that a peer has made, and compares its votes with those that came singly. */
+export function countCertificate(book: EvidenceBook, kind: VoteKind, certificate: Certificate): Counted[] {
+  const { term, index, hash, endorsements } = certificate;
+  if (index <= book.committedUpTo) return [];
+  const place = placeOf(kind, certificate);
+  const point = pointAt(place, hash);
+  const open = book.counts.get(point) ?? { signatures: new Map(), index, certified: false };
+  if (open.certified) return [];
+  open.certified = true;
+  book.counts.set(point, open);
+  const compared = endorsements
+    .filter(({ node }) => book.said.get(node)?.has(place))
+    .map(({ node, signature }) => count(book, kind, { term, index, hash, node }, signature));
+  return [...compared, { kind: "certified", certificate }];
+}
+
+function placeOf(kind: VoteKind, { term, index }: PointVote | Certificate): string {
+  return `${kind} ${term} ${index}`;
+}
+
+function pointAt(place: string, hash: Uint8Array): string {
+  return `${place} ${textOfBytes(hash)}`;
 }
 
 function forgetOldest(book: EvidenceBook, node: NodeId, said: Map<string, Said>): void {

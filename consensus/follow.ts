@@ -8,7 +8,7 @@ import { digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../w
 import { acceptedBytesMax } from "../wire/limits.ts";
 import { type LogIndex, type NodeId, sameBytes, type Term } from "../wire/types.ts";
 import { wireBounds } from "./bounds.ts";
-import { repeatVotes, retryPending } from "./certify.ts";
+import { repeatVotesIfDue, retryPending } from "./certify.ts";
 import { changeBefore } from "./change.ts";
 import { enterTerm } from "./election.ts";
 import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
@@ -109,7 +109,9 @@ function followLeader(
   const written = fresh === undefined ? endOfLog(state, role, endIndex) : adopt(state, fresh);
   role.agreedIndex = Math.max(role.agreedIndex, endIndex) as LogIndex;
   if (entries.count > 0) keepAsEvidence(role, prevIndex, endIndex, frame);
-  const effects = acknowledge(state, role, term, endIndex, written);
+  const isMereHeartbeat = entries.count === 0 && header.proof === undefined && written === undefined;
+  const effects =
+    isMereHeartbeat && endIndex <= state.acknowledged ? [] : acknowledge(state, role, term, endIndex, written);
   if (entries.count === 0) effects.push(...onHeartbeat(state));
   return [...effects, ...retryPending(state)];
 }
@@ -202,11 +204,11 @@ export function acknowledgeDeferred(state: State): Effect[] {
 }
 
 /**
- * A heartbeat counts as progress only if there is no uncommitted work. Otherwise it triggers a repetition of this
+ * A heartbeat counts as progress only if there is no uncommitted work. Otherwise it may trigger a repetition of this
  * node's votes.
  */
 function onHeartbeat(state: State): Effect[] {
-  if (hasUncommittedWork(state)) return repeatVotes(state);
+  if (hasUncommittedWork(state)) return repeatVotesIfDue(state);
   state.backoff = 0;
   restartTimer(state);
   return [];

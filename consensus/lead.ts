@@ -3,10 +3,8 @@
  * helps followers that lack entries. Source: docs/internals/batching.md, Batching and pipelining.
  */
 
-import { isConfigurationCommand } from "../wire/configuration.ts";
 import { gather, gatherHints, lastOf, type Segment } from "../wire/entries.ts";
 import {
-  type ClientId,
   type Digest,
   type ElectionProof,
   type LogIndex,
@@ -17,14 +15,13 @@ import {
 } from "../wire/types.ts";
 import { chargeAnswer, mayAnswer } from "./answers.ts";
 import { firstWithin, wireBounds } from "./bounds.ts";
-import { endsInChange } from "./change.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
-import { addProposed, mustWait } from "./pacing/backlog.ts";
+import { addProposed } from "./pacing/backlog.ts";
+import { batchLimitsOf, isDue } from "./pacing/batching.ts";
 import { removeBatch } from "./pacing/command-pool.ts";
-import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
-import { windowBytes } from "./pacing/link-window.ts";
-import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
+import { uncommittedWorkMax } from "./pacing/limits.ts";
+import { endWithinWork } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, type State } from "./state.ts";
 import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
@@ -58,30 +55,6 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
   return [...effects, ...propose(state)];
 }
 
-/** True while a leader lets commands gather: for a batch delay for each batch in flight, counted from the newest. */
-export function isGathering({ role, tick, config }: State): boolean {
-  return role.kind === "leader" && tick - role.cutTick < role.inFlight.length * config.batchDelayTicks;
-}
-
-/**
- * True if the next batch should be cut now: when commands no longer gather, or when it is half full. No batch goes while the state machine
- * is behind: its commands would only wait there, and delay those of clients that come later.
- */
-function isDue(state: State, inFlight: number): boolean {
-  const { pool, config, backlog } = state;
-  if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
-  if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
-  return !isGathering(state) || pool.waitingCount * 2 >= config.batchCommandsMax;
-}
-
-/** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
-function hasRoom({ tail, config, pool }: State): boolean {
-  if (expectedWorkIn(pool, tail.segments) > openWorkMax) return false;
-  const { entries, bytes } = (config.bounds ?? wireBounds).uncommitted;
-  const count = lastIndex(tail) - tail.base;
-  return count === 0 || (count + config.batchCommandsMax <= entries && tail.bytes + config.batchBytesMax <= bytes);
-}
-
 /**
  * Removes entries beyond the bound and above the lock. Leaders of earlier terms proposed them, and no quorum is known
  * to have them. Their commands return to the pool.
@@ -100,10 +73,7 @@ export function propose(state: State): Effect[] {
   if (role.kind !== "leader") return [];
   const effects: Effect[] = [];
   while (isDue(state, role.inFlight.length)) {
-    const countMax = config.batchCommandsMax;
-    const bytesMax = Math.min(config.batchBytesMax, windowBytes(state) / 2);
-    const isLast = (client: ClientId): boolean => isConfigurationCommand(state.configuration, client);
-    const { rows, work } = removeBatch(state.pool, { countMax, bytesMax, workMax: batchWorkMax, isLast });
+    const { rows, work } = removeBatch(state.pool, batchLimitsOf(state));
     const entries = gather(rows, config.allocate);
     entries.terms.fill(term);
     const prevIndex = lastIndex(state.tail);

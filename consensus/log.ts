@@ -13,6 +13,7 @@ import { usableDisplaced } from "./displaced.ts";
 import { addCommitted } from "./pacing/backlog.ts";
 import { markDisplaced, markLogged } from "./pacing/command-pool.ts";
 import { addCarried } from "./pacing/link-window.ts";
+import { endRound } from "./pacing/round-time.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
@@ -85,12 +86,12 @@ export function displaceFrom(state: State, from: LogIndex): Write | undefined {
 function withdrawEntries({ role }: State, from: LogIndex): number {
   if (role.kind !== "follower" || role.leader === undefined) return 0;
   const { suspicion } = role;
-  const { appended, lateIndex, metTick } = suspicion;
+  const { appended, overdueIndex, metTick } = suspicion;
   const last = (from - 1) as LogIndex;
   const withdrawn = appended.filter(({ end }) => end > last);
   suspicion.appended = appended.map((one) => (one.end > last ? { ...one, end: last } : one));
-  if (lateIndex <= last) return Math.min(...withdrawn.map(({ since }) => since));
-  suspicion.lateIndex = last;
+  if (overdueIndex <= last) return Math.min(...withdrawn.map(({ since }) => since));
+  suspicion.overdueIndex = last;
   return metTick;
 }
 
@@ -131,6 +132,7 @@ export function restoreLockChain(state: State): Write[] {
 
 /** Moves the commit index up to a certificate's point, which the log must hold. */
 export function commitTo(state: State, certificate: Certificate): Effect[] {
+  if (state.role.kind === "follower") state.role.suspicion.recentEntries += certificate.index - state.tail.base;
   const segments = advance(state.tail, certificate.index);
   state.commit = certificate;
   state.sync.fetchFailures = 0;
@@ -147,6 +149,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   }
   const { role } = state;
   addCarried(state, bytesOf(segments));
+  endRound(state);
   if (role.kind === "leader") role.inFlight = role.inFlight.filter((end) => end > certificate.index);
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);
   resetTimeouts(state);

@@ -49,7 +49,7 @@ export function stepPassively(state: State, event: Event): Effect[] {
  * commands whose signer has no longer the same key.
  */
 export function enterNext(state: State): State {
-  const { config, configuration, successor, commit, pool, backlog, endedTerms, tick, random } = state;
+  const { config, configuration, successor, commit, pool, backlog, endedTerms, greetings, tick, random } = state;
   if (successor === undefined) throw new Error("assert: a committed change has closed this core");
   const [before, now] = [signersOf(configuration), signersOf(successor.configuration)];
   const isMember = successor.configuration.validators.some(({ id }) => id === config.self);
@@ -62,5 +62,5 @@ export function enterNext(state: State): State {
   });
   const nothing = { vote: undefined, lock: undefined, acknowledged: undefined, tail: [], displaced: [] };
   const durable = { ...successor, ...nothing, term: successor.origin.term, commit };
-  return createState(config, durable, { pool, backlog, endedTerms, tick, random });
+  return createState(config, durable, { pool, backlog, endedTerms, greetings, tick, random });
 }

@@ -57,15 +57,17 @@ export type Event =
   | { readonly kind: "answerArriving"; readonly node: NodeId; readonly index: LogIndex }
   /** This node has sent a valid message of a later configuration: this one has missed a change. */
   | { readonly kind: "laterConfiguration"; readonly node: NodeId }
+  /** This node has connected, and votes through the leader from so many validators on. */
+  | { readonly kind: "greeted"; readonly node: NodeId; readonly throughLeaderFrom: number }
   /** The last connection from this node has closed. */
   | { readonly kind: "disconnected"; readonly node: NodeId }
   /** This node's address has refused a connection: nothing listens there. */
   | { readonly kind: "refused"; readonly node: NodeId }
   /** The last event before an orderly stop. */
   | { readonly kind: "stopping" }
-  /** The commit tracker formed a replication certificate. */
+  /** The commit tracker formed or received a replication certificate. */
   | { readonly kind: "replicated"; readonly certificate: Certificate }
-  /** The commit tracker formed a commit certificate. */
+  /** The commit tracker formed or received a commit certificate. */
   | { readonly kind: "committed"; readonly certificate: Certificate }
   /** Committed entries that a learner has checked, with the certificate for the last one. */
   | { readonly kind: "learned"; readonly segments: readonly Segment[]; readonly certificate: Certificate }

@@ -12,7 +12,7 @@ import type { State } from "./state.ts";
 
 /**
  * Relays the next commands of these clients, or of all, while the link's window has room. This node's votes travel behind its relays,
- * and clients of a busy cluster send each command to every validator: unlimited relays would delay the votes for seconds.
+ * and clients of a busy cluster show their late commands to followers: unlimited relays would delay the votes for seconds.
  */
 export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const { role, pool } = state;

@@ -23,6 +23,11 @@ export function forgottenIn(state: State, event: Event): string | undefined {
         ? forgottenCommitVote(state, end.value)
         : forgottenAcknowledgement(state, end.value);
     }
+    // A leader may have passed these on, with a vote from before this node's restart.
+    case "replicated":
+      return forgottenAcknowledgement(state, event.certificate);
+    case "committed":
+      return forgottenCommitVote(state, event.certificate);
     default:
       return undefined;
   }

@@ -25,6 +25,7 @@ import type { FollowerView } from "./followers.ts";
 import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
+import { createRounds, type Rounds } from "./pacing/round-time.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";
 
@@ -46,6 +47,8 @@ export type Config = {
   readonly batchDelayTicks: number;
   readonly batchCommandsMax: number;
   readonly batchBytesMax: number;
+  /** With at least so many validators, this node votes through the leader (votes.ts). Default: 0, for never. */
+  readonly throughLeaderFrom?: number;
   /** The default is `wireBounds`; tests use smaller ones. */
   readonly bounds?: Bounds;
   /** The default is that of pacing/applier-gate.ts; tests use less. */
@@ -69,10 +72,12 @@ export type Suspicion = {
   readonly metTick: number;
   /** Time in which a command was late, less a part of the other time. */
   lateTicks: number;
-  /** The ends of appended entries that are not late yet, and since when this node knows the oldest of their commands. */
+  /** The ends of appended entries that are not overdue yet, and since when this node knows the oldest of their commands. */
   appended: { readonly end: LogIndex; readonly since: number }[];
-  /** Entries up to this index are late until they are applied. */
-  lateIndex: LogIndex;
+  /** Entries up to this index are overdue until they are applied. */
+  overdueIndex: LogIndex;
+  /** About the number of entries that were committed in the last election timeout. */
+  recentEntries: number;
   /** The late commands that were last shown to all validators, and from when on others may be. */
   shown: string;
   showsFromTick: number;
@@ -95,7 +100,7 @@ export type Follower = {
   /** True once the leader has signed a message that proves a lie. */
   hasLied: boolean;
   /** When the leader's connection closed, and when the last AE came since. */
-  closed?: { readonly tick: number; heardTick: number };
+  closed?: { readonly tick: number; heardTick: number } | undefined;
 };
 
 export type Candidate = {
@@ -175,6 +180,9 @@ export type State = {
   isAfterHandOver: boolean;
   /** Bytes that were committed lately (pacing/link-window.ts). */
   carriedBytes: number;
+  readonly rounds: Rounds;
+  /** The `throughLeaderFrom` of each connected peer. */
+  greetings: ReadonlyMap<NodeId, number>;
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
@@ -186,14 +194,14 @@ export type State = {
 };
 
 /** What a core hands over to that of the next configuration. */
-export type Kept = Pick<State, "pool" | "backlog" | "endedTerms" | "tick" | "random">;
+export type Kept = Pick<State, "pool" | "backlog" | "endedTerms" | "greetings" | "tick" | "random">;
 
 /** Creates the state of a node that starts, or of one that enters its next configuration, from its durable state. */
 export function createState(config: Config, durable: Durable, kept: Kept = nothingKept(config)): State {
   const { configuration, origin } = durable;
   const validators = configuration.validators.map(({ id }) => id as NodeId);
   const committed = committedPoint(durable) ?? origin;
-  const { pool, backlog, endedTerms, tick, random } = kept;
+  const { pool, backlog, endedTerms, greetings, tick, random } = kept;
   for (const segment of durable.tail) markLogged(pool, segment.entries);
   const state: State = {
     config,
@@ -231,6 +239,8 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     failedTerms: 0,
     isAfterHandOver: false,
     carriedBytes: 0,
+    rounds: createRounds(),
+    greetings,
     pendingReplication: undefined,
     pendingCommit: undefined,
     sync: createSync(tick, committed.index),
@@ -251,6 +261,7 @@ function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
     pool,
     backlog: createBacklog(applierBytesMax),
     endedTerms: { planned: 0, failed: 0 },
+    greetings: new Map(),
     tick: 0,
     random: seed >>> 0,
   };
@@ -265,9 +276,23 @@ export const nothingMore: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
 export function followerOf(leader: NodeId | undefined, lock: Point | undefined, tick = 0): Follower {
   const none = 0 as LogIndex;
-  const suspicion = { metTick: tick, lateTicks: 0, appended: [], lateIndex: none, shown: "", showsFromTick: 0 };
+  const suspicion = {
+    metTick: tick,
+    lateTicks: 0,
+    appended: [],
+    overdueIndex: none,
+    recentEntries: 0,
+    shown: "",
+    showsFromTick: 0,
+  };
   const log = { accepted: [], agreedIndex: none, deferred: undefined };
   return { kind: "follower", leader, lock, ...log, suspicion, relaysGatherUntil: 0, hasLied: false };
+}
+
+/** The leader that this node follows or is. */
+export function leaderOf({ role, config }: State): NodeId | undefined {
+  if (role.kind === "leader") return config.self;
+  return role.kind === "follower" ? role.leader : undefined;
 }
 
 export function commitIndexOf(state: State): LogIndex {

@@ -8,7 +8,7 @@
  *   for await (const event of events) for (const effect of step(state, event)) carryOut(effect);
  *
  * Events (protocol.ts describes each):
- * - `tick` at a fixed interval, whether or not anything else happens: all timers count ticks;
+ * - `tick` at a fixed interval, whether or not anything else happens: all timers count ticks. idle.ts says which may come late;
  * - `commands`, and the messages of other nodes, after every signature and certificate in them was verified;
  * - `replicated` and `committed` when Q validators have sent equal AERs or CVs. evidence-book.ts counts them;
  * - `applied` after an `apply` effect that asks for it.
@@ -28,7 +28,7 @@
 import type { Entries } from "../wire/entries.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
-import { onCommitted, onReplicated, repeatVotes } from "./certify.ts";
+import { onCommitted, onReplicated, repeatFor, repeatVotesIfDue } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
 import { candidacyIfDue, decideHeldVotes, onRequestVote, onRequestVoteResponse, repeatCandidacy } from "./election.ts";
 import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
@@ -37,6 +37,7 @@ import { stepPassively } from "./next-core.ts";
 import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
+import { timeRound } from "./pacing/round-time.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
@@ -46,6 +47,7 @@ import {
   isLeaderGone,
   joinOthers,
   onDisconnected,
+  onGreeted,
   onRefused,
   onStopping,
   onTimeout,
@@ -69,6 +71,9 @@ export function step(state: State, event: Event): Effect[] {
 }
 
 function react(state: State, event: Event): Effect[] {
+  if (event.kind === "greeted") state.greetings = new Map(state.greetings).set(event.node, event.throughLeaderFrom);
+  // It may come back as another version.
+  if (event.kind === "disconnected") state.greetings = new Map(state.greetings).set(event.node, 0);
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
@@ -95,6 +100,9 @@ function react(state: State, event: Event): Effect[] {
       return onAnswerArriving(state, event.node, event.index);
     case "laterConfiguration":
       return askAhead(state, event.node);
+    case "greeted":
+      onGreeted(state, event.node);
+      return repeatFor(state, event.node);
     case "disconnected":
       return onDisconnected(state, event.node);
     case "refused":
@@ -115,6 +123,7 @@ function react(state: State, event: Event): Effect[] {
 function onTick(state: State, missed: number): Effect[] {
   state.tick++;
   fadeCarried(state);
+  timeRound(state);
   forgetOldTimeouts(state);
   const effects = [...decideHeldVotes(state), ...candidacyIfDue(state), ...repeatCandidacy(state)];
   const heartbeat = heartbeatIfDue(state);
@@ -122,7 +131,7 @@ function onTick(state: State, missed: number): Effect[] {
     effects.push(...heartbeat);
     // For an idle leader, a heartbeat counts as progress. With uncommitted work, the leader repeats its votes like its
     // followers.
-    if (hasUncommittedWork(state)) effects.push(...repeatVotes(state));
+    if (hasUncommittedWork(state)) effects.push(...repeatVotesIfDue(state));
     else restartTimer(state);
   }
   effects.push(

@@ -6,8 +6,8 @@
  */
 import { gather, type Row } from "../wire/entries.ts";
 import type { LogIndex } from "../wire/types.ts";
-import { appliedIndexOf } from "./pacing/backlog.ts";
-import { bytesOf, followsUncommitted, oldestOfAll } from "./pacing/command-pool.ts";
+import { appliedIndexOf, applierIsBehind } from "./pacing/backlog.ts";
+import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "./pacing/command-pool.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, type State, type Suspicion } from "./state.ts";
 import { lastIndex, slice } from "./tail.ts";
@@ -19,6 +19,11 @@ const latePart = 1 / 10;
 const allowanceTimeouts = 2.5;
 /** A tick without a late command cancels this part of a tick with one. */
 const forgivenPart = 1 / 8;
+/** A cluster is busy if it commits so many entries in an election timeout. Lateness then counts only in part: a new leader would not help. */
+const busyEntriesMin = 200;
+const busyPart = 1 / 12;
+/** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
+const overdueTimeouts = 4;
 
 /** Judges the leader for one tick, and for the `missed` ones before it: its commands may be what keeps this node busy. */
 export function watchLeader(state: State, missed: number): Effect[] {
@@ -26,17 +31,24 @@ export function watchLeader(state: State, missed: number): Effect[] {
   if (role.kind !== "follower" || role.leader === undefined) return [];
   const { suspicion } = role;
   const passed = 1 + Math.min(missed, config.electionTimeoutTicksMin / 2);
-  const late = lateCommands(state, suspicion, state.tick + passed - 1 - latePart * config.electionTimeoutTicksMin);
+  const timeout = config.electionTimeoutTicksMin;
+  const now = state.tick + passed - 1;
+  const lateBefore = now - latePart * timeout;
+  const overdueBefore = now - overdueTimeouts * timeout;
+  suspicion.recentEntries *= 1 - passed / timeout;
+  const appliedIndex = appliedIndexOf(state.backlog, commitIndexOf(state));
+  shortenAppended(suspicion, appliedIndex, overdueBefore);
+  const oldest = oldestOfAll(state.pool);
+  const since = Math.max(suspicion.metTick, Math.min(oldest?.since ?? now, knownSince(state, suspicion, appliedIndex)));
   // A leader may serve one follower well, so that the others lack its request. Of f+1 that ask, one is honest.
   const othersWait = state.faulty > 0 && termOthersWant(state) > term;
-  const isApplying =
-    Math.min(suspicion.lateIndex, lastIndex(state.tail)) > appliedIndexOf(state.backlog, commitIndexOf(state));
-  if (late.length === 0 && !isApplying && !othersWait) {
+  if (since >= lateBefore && !othersWait) {
     suspicion.lateTicks = Math.max(0, suspicion.lateTicks - passed * forgivenPart);
     return [];
   }
-  suspicion.lateTicks += passed;
-  const effects = showLate(state, suspicion, late);
+  suspicion.lateTicks += passed * weightOf(state, suspicion, (now - since) / timeout, othersWait);
+  const mayShow = since < lateBefore && state.tick >= suspicion.showsFromTick;
+  const effects = mayShow ? showLate(state, suspicion, lateCommands(state, suspicion, oldest, lateBefore)) : [];
   // Without any progress, the election timer decides: it grows until it outlasts the delays of the network.
   if (suspicion.lateTicks < allowanceOf(state) || state.backoff > 0) return effects;
   // The request is repeated while commands are late.
@@ -46,26 +58,66 @@ export function watchLeader(state: State, missed: number): Effect[] {
   return [...effects, ...giveUpTerm(state)];
 }
 
+/** How much a tick counts towards the allowance. The weights above 1 keep a command's whole wait below ten election timeouts. */
+function weightOf(state: State, { recentEntries }: Suspicion, waitedTimeouts: number, othersWait: boolean): number {
+  if (state.askedTerm > state.term) return 1;
+  // The witnesses have used up their allowance, and this node may have learned of the command only seconds after them.
+  if (othersWait && waitedTimeouts > 1) return 4;
+  if (waitedTimeouts > overdueTimeouts) return state.isAfterHandOver ? 2 : 1;
+  const isBusy = recentEntries >= busyEntriesMin || applierIsBehind(state.backlog);
+  return isBusy && !othersWait ? busyPart : 1;
+}
+
 function allowanceOf(state: State): number {
   const { electionTimeoutTicksMin, fairnessTimeoutTicks } = state.config;
   const ticks = allowanceTimeouts * electionTimeoutTicksMin * (state.isAfterHandOver ? 2 : 1);
   return Math.min(ticks, fairnessTimeoutTicks);
 }
 
-/** Of the uncommitted commands that this node knew before the tick `lateBefore`, the first in the log and the oldest in the pool. */
-function lateCommands(state: State, suspicion: Suspicion, lateBefore: number): Row[] {
-  if (suspicion.metTick >= lateBefore) return [];
+/** Forgets applied entries, and the exact age of overdue ones. */
+function shortenAppended(suspicion: Suspicion, appliedIndex: LogIndex, overdueBefore: number): void {
+  if (suspicion.appended.length === 0) return;
   for (const { end, since } of suspicion.appended)
-    if (since < lateBefore) suspicion.lateIndex = Math.max(suspicion.lateIndex, end) as LogIndex;
-  suspicion.appended = suspicion.appended.filter(({ since }) => since >= lateBefore);
+    if (since < overdueBefore) suspicion.overdueIndex = Math.max(suspicion.overdueIndex, end) as LogIndex;
+  suspicion.appended = suspicion.appended.filter(({ end, since }) => end > appliedIndex && since >= overdueBefore);
+}
+
+/** Since when this node knows the oldest command in its log above `index`; infinity if there is none. */
+function knownSince({ tail }: State, { appended, overdueIndex, metTick }: Suspicion, index: LogIndex): number {
+  if (Math.min(overdueIndex, lastIndex(tail)) > index) return metTick;
+  return appended.reduce(
+    (oldest, { end, since }) => (end > index ? Math.min(oldest, since) : oldest),
+    Number.POSITIVE_INFINITY,
+  );
+}
+
+/** Of the uncommitted commands that this node knew before the tick `lateBefore`, the first in the log and the oldest in the pool. */
+function lateCommands(state: State, suspicion: Suspicion, oldest: Waiting | undefined, lateBefore: number): Row[] {
   const first = (commitIndexOf(state) + 1) as LogIndex;
   const head = (): Row[] => slice(state.tail, first, first).map(({ entries }) => ({ entries, row: 0 }));
-  const rows = first <= suspicion.lateIndex ? head() : [];
-  const oldest = oldestOfAll(state.pool);
+  const rows = knownSince(state, suspicion, commitIndexOf(state)) < lateBefore ? head() : [];
   if (oldest === undefined || oldest.since >= lateBefore) return rows;
-  if (!followsUncommitted(state.pool, oldest)) return [...rows, oldest];
+  if (!followsUncommitted(state.pool, oldest)) return [...rows, ...runOf(state, oldest)];
   // It waits for the log. Shown alone, it could overtake its client's earlier commands.
   return head();
+}
+
+/** About a hundred small commands. */
+const runBytesMax = 16 * 1024;
+
+/**
+ * A client's oldest command, and the later ones that it has shown to this node. No other follower may know them, and a leader could
+ * release each command just after it was shown.
+ */
+function runOf({ pool }: State, oldest: Waiting): Row[] {
+  const run: Row[] = [];
+  let bytes = 0;
+  for (const waiting of waitingOfClient(pool, oldest.entries.clients[oldest.row] ?? 0)) {
+    bytes += bytesOf(waiting);
+    if (run.length > 0 && (bytes > runBytesMax || !waiting.isFromClient)) break;
+    run.push(waiting);
+  }
+  return run;
 }
 
 /** A command of this size counts twice towards the pause between two late commands that are shown. */
@@ -77,7 +129,7 @@ const shownBytes = 4096;
  */
 function showLate(state: State, suspicion: Suspicion, rows: readonly Row[]): Effect[] {
   const { config, validators, tick } = state;
-  if (rows.length === 0 || tick < suspicion.showsFromTick) return [];
+  if (rows.length === 0) return [];
   const names = rows.map(({ entries, row }) => `${entries.clients[row]}/${entries.requests[row]}`).join();
   if (names === suspicion.shown) return [];
   suspicion.shown = names;

@@ -26,6 +26,12 @@ export function onDisconnected({ role, tick }: State, node: NodeId): Effect[] {
   return [];
 }
 
+/** A dialer replaces its connection now and then. If the leader is back at once, its process has not ended. */
+export function onGreeted({ role, tick, config }: State, node: NodeId): void {
+  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return;
+  if (tick - role.closed.tick <= config.heartbeatTicks) role.closed = undefined;
+}
+
 /** The leader's connection has just closed, and now its address refuses one: its process has ended, so no heartbeat is waited for. */
 export function onRefused(state: State, node: NodeId): Effect[] {
   const { role, term, tick, config } = state;

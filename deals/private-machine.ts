@@ -35,6 +35,8 @@ export type DealContract = {
   /** The path and the hash of the last module, whose commands the parties call. */
   readonly path: string;
   readonly hash: string;
+  /** Says that `@name` means the same as in public calls. Openings before version 0.6 lack it, and those versions ignore it. */
+  readonly names?: "members" | undefined;
   /** Each follows its imports. */
   readonly modules: readonly { readonly path: string; readonly source: string }[];
 };
@@ -52,15 +54,16 @@ export type PrivateMachine = {
 export type PrivateCall = { readonly payload: Uint8Array; readonly by: string; readonly time: number };
 export type CallResult = { readonly outcome: Uint8Array; readonly payments: string };
 
-export function encodeContract({ rules, path, hash, modules }: DealContract): Uint8Array {
-  return utf8ToBytes(JSON.stringify({ rules, path, hash, modules }));
+export function encodeContract({ rules, path, hash, modules, names }: DealContract): Uint8Array {
+  return utf8ToBytes(JSON.stringify({ rules, path, hash, modules, names }));
 }
 
 /** The item that others get. The hash does not cover comments, which may be meant for someone else. */
-export function withoutComments(contract: DealContract): Uint8Array {
+export function withoutComments(contract: DealContract, names?: DealContract["names"]): Uint8Array {
   const strip = (source: string): string => source.replaceAll(/("(?:[^"\\]|\\.)*"?)|--[^\n]*/gs, "$1");
   const modules = contract.modules.map(({ path, source }) => ({ path, source: strip(source) }));
-  return encodeContract({ ...contract, modules });
+  const item = encodeContract({ ...contract, modules, names });
+  return item.length <= contractBytesMax ? item : encodeContract({ ...contract, modules, names: undefined });
 }
 
 /** Checks the form alone. `openMachine` checks that the sources have this hash. */

@@ -112,6 +112,8 @@ export const applyMs = 5;
 export const applyMsMax = 30;
 /** A body or a page of rows up to this size is dealt with in one turn. Entries between two turns would make a page short. */
 export const turnBytesMax: number = 128 * 1024;
+/** A starting gateway takes a snapshot that saves more entries than this: replaying them takes about as long as getting a small one. */
+export const replayedMax = 4096;
 /** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */
 export const checkpointEntries = 65_536;
 

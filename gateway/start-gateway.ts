@@ -48,7 +48,7 @@ import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
 import { openapiRoute } from "./http/openapi.ts";
 import type { Route } from "./http/route.ts";
-import { type HttpServer, type ServerOptions, serve } from "./http/server.ts";
+import { type GatewayServer, type ServerOptions, serve } from "./http/server.ts";
 import { restartMs } from "./limits.ts";
 import { countRequest, createMetrics, keyGauges, type Metrics, metricsText } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
@@ -73,10 +73,12 @@ type Surroundings = {
   readonly onAccess?: (access: Access) => void;
   /** With it, the gateway follows changes of its callers. */
   readonly source?: ConfigSource;
+  /** Ends a start that waits for a version of the application. */
+  readonly signal?: AbortSignal;
 };
 
-/** The callers outlast the gateway's own restarts. */
-type Lasting = Surroundings & { readonly callers: Callers };
+/** The callers and the server outlast the gateway's own restarts. */
+type Lasting = Surroundings & { readonly callers: Callers; readonly server: { current?: GatewayServer } };
 
 export type RunningGateway = {
   /** With the real port. */
@@ -91,6 +93,8 @@ type Refused = {
   readonly reason: string;
   /** Whether a change of the configuration helps; otherwise the address cannot be used now. */
   readonly configuration: boolean;
+  /** Its checkpoint needs a version of the application that the operator has not added yet. */
+  readonly lacksVersion?: true;
 };
 
 /** Does not wait for the cluster. Starts again by itself with a new key, after damage to its results, or with the state of nodes that no longer have the whole log. */
@@ -99,23 +103,30 @@ export async function startGateway(
   given: Surroundings,
 ): Promise<{ readonly ok: true; readonly value: RunningGateway } | Refused> {
   const callers = await openCallers(config, given.source, (text) => given.onNote("warn", text));
-  const surroundings = { ...given, callers };
-  const started = await startOnce(config, surroundings);
+  const surroundings: Lasting = { ...given, callers, server: {} };
+  const start = (): Promise<Attempt> => startOnce(config, surroundings);
+  const started = await startUntilItWorks(start, ({ lacksVersion }) => lacksVersion === true, given);
   if (!started.ok) {
     closeCallers(callers);
     return started;
   }
   const { url } = started.value;
   const stopping = new AbortController();
-  const again = { ...config, gateway: { ...config.gateway, listen: url } };
   let current = Promise.resolve(started.value);
   let newest = started.value;
   const startAgain = async (old: StartedGateway): Promise<StartedGateway> => {
     if (stopping.signal.aborted) return old;
+    await surroundings.server.current?.pause();
     await old.stop();
-    const next = await startUntilItWorks(again, surroundings, stopping.signal);
-    void next?.restart.then(onRestart);
-    newest = next ?? old;
+    if (stopping.signal.aborted) return old;
+    const next = await startUntilItWorks(
+      () => start().catch((error: unknown) => ({ ok: false, reason: because(error), configuration: false })),
+      () => true,
+      { ...given, signal: stopping.signal },
+    );
+    if (!next.ok) return old;
+    newest = next.value;
+    void newest.restart.then(onRestart);
     return newest;
   };
   const onRestart = (what: string): void => {
@@ -126,41 +137,35 @@ export async function startGateway(
   const stop = async (): Promise<void> => {
     stopping.abort();
     closeCallers(callers);
+    await surroundings.server.current?.close();
     await (await current).stop();
   };
   return { ok: true, value: { url, stop, failure: () => newest.failure() } };
 }
 
-/** Undefined if the signal ends the attempts. Reports each new reason for which one fails. */
+type Attempt = { readonly ok: true; readonly value: StartedGateway } | Refused;
+
+/** Returns the last attempt, which has failed if `mayRetry` or the signal ends them. Reports each new reason for a retry. */
 async function startUntilItWorks(
-  config: GatewayConfig,
-  surroundings: Lasting,
-  signal: AbortSignal,
-): Promise<StartedGateway | undefined> {
-  for (let reported = ""; !signal.aborted; ) {
-    const next = await startOnce(config, surroundings).catch((error: unknown) => ({
-      ok: false as const,
-      reason: because(error),
-    }));
-    if (next.ok) return next.value;
+  start: () => Promise<Attempt>,
+  mayRetry: (refused: Refused) => boolean,
+  { onNote, signal }: Pick<Surroundings, "onNote" | "signal">,
+): Promise<Attempt> {
+  for (let reported = ""; ; ) {
+    const next = await start();
+    if (next.ok || !mayRetry(next)) return next;
     if (next.reason !== reported)
-      surroundings.onNote(
-        "warn",
-        `the gateway does not listen, and tries again every ${restartMs / 1000} s: ${next.reason}`,
-      );
+      onNote("warn", `the gateway does not serve, and tries again every ${restartMs / 1000} s: ${next.reason}`);
     reported = next.reason;
     await sleep(restartMs, undefined, { signal }).catch(() => undefined);
+    if (signal?.aborted) return next;
   }
-  return undefined;
 }
 
 /** `restart` resolves with what the gateway has got that needs a new start. */
 type StartedGateway = RunningGateway & { readonly restart: Promise<string> };
 
-async function startOnce(
-  config: GatewayConfig,
-  { env, onNote, onAccess, callers }: Lasting,
-): Promise<{ readonly ok: true; readonly value: StartedGateway } | Refused> {
+async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers, server }: Lasting): Promise<Attempt> {
   const files = readFiles(config, env);
   if (!files.ok) return { ...files, configuration: !isTemporary(files) };
   // Closes everything in reverse order if a step fails, and otherwise in `stop`.
@@ -207,7 +212,6 @@ async function startOnce(
     warn,
   });
   opened.defer(deals.close);
-  const server: { current?: HttpServer } = {};
   const streams = () => server.current?.streams() ?? 0;
   const https = opened.use(config.tls && watchHttpsCertificate(config.tls, warn));
   const routes = routesOf({
@@ -221,19 +225,20 @@ async function startOnce(
     streams,
     https,
   }).map((route) => unlessForked(unlessOff(route, files.value.genesis), replica.value.progress));
+  const serving: ServerOptions = {
+    ...placeOf(config),
+    identify: async (headers) => deals.identify(headers) ?? identify(callers, files.value.token, headers),
+    onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
+    routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
+    onAnswered: ({ route, status, ms }) => countRequest(metrics, route, status, ms),
+    onFailure: (error) => onNote("warn", `a request failed: ${because(error)}`),
+  };
+  server.current?.resume(serving);
   try {
-    server.current = await serve({
-      ...placeOf(config),
-      identify: async (headers) => deals.identify(headers) ?? identify(callers, files.value.token, headers),
-      onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
-      routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
-      onAnswered: ({ route, status, ms }) => countRequest(metrics, route, status, ms),
-      onFailure: (error) => onNote("warn", `a request failed: ${because(error)}`),
-    });
+    server.current ??= await serve(serving);
   } catch (error) {
     return { ok: false, reason: flawOfListening(config.gateway.listen, error), configuration: false };
   }
-  opened.defer(server.current.close);
   const running = opened.move();
   const url = formatHttpAddress(server.current.address).replace(
     /^http:/,

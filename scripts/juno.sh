@@ -4,4 +4,6 @@ here="$PWD"
 source "$(dirname "${BASH_SOURCE[0]}")/install.sh"
 entry="$PWD/cli/juno.ts"
 cd "$here"
+# Hints then name the command as the user has typed it.
+export juno_script="$0"
 exec node "$entry" "$@"

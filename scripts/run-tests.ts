@@ -7,14 +7,15 @@ import { findProgram } from "../test/find-program.ts";
 import { cases } from "../test/search-size.ts";
 import { watchRun } from "../test/together/watch-run.ts";
 
-const usage = `Usage: ./scripts/test.sh [--slow | --tools] [--bare] [--times] [FILE.test.ts ...]
+const usage = `Usage: ./scripts/test.sh [--slow | --tools] [--bare] [--other-machine] [--times] [FILE.test.ts ...]
 
 Without flags: types, lint and the quick tests, which need only Node.js and npm.
 
-  --slow    all other tests
-  --tools   only those slow tests that use optional programs, such as Chromium
-  --bare    hides the optional programs, as on a fresh machine
-  --times   prints the time that each file took`;
+  --slow            all other tests
+  --tools           only those slow tests that use optional programs, such as Chromium
+  --bare            hides the optional programs, as on a fresh machine
+  --other-machine   imitates 16 processors, no /proc and one loopback address, as on a large Mac
+  --times           prints the time that each file took`;
 
 /** All that `--bare` leaves in PATH: npm, and what the smallest installation of Debian has. */
 const basicPrograms =
@@ -34,9 +35,15 @@ async function runTier(flags: readonly string[], files: readonly string[]): Prom
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
   const PATH = flags.includes("--bare") ? barePath(join(folder.path, "bin")) : process.env.PATH;
   const JUNO_TESTS = files.length > 0 && tier === "quick" ? "files" : tier;
-  const options = { env: { ...process.env, PATH, JUNO_TESTS }, stdio: "inherit" } as const;
+  const TEST_OTHER_MACHINE = flags.includes("--other-machine") ? "1" : "";
+  const options = { env: { ...process.env, PATH, JUNO_TESTS, TEST_OTHER_MACHINE }, stdio: "inherit" } as const;
   const passes = (program: string, ...args: string[]) => spawnSync(program, args, options).status === 0;
-  if (JUNO_TESTS === "quick" && !["types", "lint"].every((name) => passes("npm", "run", "--silent", name)))
+  // Types and lint do not depend on the machine.
+  if (
+    JUNO_TESTS === "quick" &&
+    !TEST_OTHER_MACHINE &&
+    !["types", "lint"].every((name) => passes("npm", "run", "--silent", name))
+  )
     return false;
   if (!passes(process.execPath, "scripts/warm-cache.ts")) return false;
 
@@ -57,7 +64,7 @@ async function runTier(flags: readonly string[], files: readonly string[]): Prom
 const { flags = [], files = [] } = Object.groupBy(process.argv.slice(2), (one) =>
   one.endsWith(".ts") ? "files" : "flags",
 );
-const unknown = flags.find((flag) => !["--slow", "--tools", "--bare", "--times"].includes(flag));
+const unknown = flags.find((flag) => !["--slow", "--tools", "--bare", "--other-machine", "--times"].includes(flag));
 if (unknown === undefined) process.exitCode = (await runTier(flags, files)) ? 0 : 1;
 else if (unknown === "--help") console.log(usage);
 else {

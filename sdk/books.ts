@@ -5,8 +5,10 @@
  *     const { opening, lines, closing } = await ledger.books.statement("trade", "Assets:Bank", { month: "2016-03" });
  *     await ledger.send(postingCall(book, { ref: "17", day: "2016-03-01", memo: "Tea", legs }));
  */
+
 import type { JsonValue } from "../hopper/json/interface.ts";
 import { checkOptions, kinds, knownPart, readChecked, type Warned, warned } from "./check-options.ts";
+import { copyOf } from "./copy-of.ts";
 import { readAmount } from "./decimals.ts";
 import type { Gateway } from "./http.ts";
 import { searchOf } from "./rows.ts";
@@ -90,7 +92,7 @@ export function booksOf(gateway: Gateway): Books {
     read: (options: Options) => Promise<T>,
   ): Promise<T> {
     const warnings = checkOptions(options, namesOf(known));
-    return warned(await read(knownPart(options, { known })), warnings);
+    return warned(await read(copyOf(knownPart(options, { known }))), warnings);
   }
   return {
     list: (options = {}) =>
@@ -187,7 +189,7 @@ export function postingCall(
       throw new TypeError(`legs[${i}].amount: expected a text such as "-12", with at most ${decimals} decimals`);
     return { account, amount: String(units) };
   });
-  const args = { book: { keeper, name }, ref, day: startOfDay(day), memo, legs: inUnits };
+  const args = { book: { keeper: copyOf(keeper), name }, ref, day: startOfDay(day), memo, legs: inUnits };
   return { module: booksModule, command: "post", args, gas: gasOfPosting(legs.length) };
 }
 

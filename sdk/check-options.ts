@@ -4,6 +4,7 @@
  *     const warnings = checkOptions(options, queryNames);       // throws a TypeError for `atleast`
  *     return warned(await ask(options), warnings);              // { …, warnings: ["note was ignored"] }
  */
+import { copyOf } from "./copy-of.ts";
 import { type Fits, judgeOf, type Names, shownName } from "./unknown-names.ts";
 
 export type Warned = {
@@ -109,8 +110,21 @@ export function warned<T extends object>(answer: T & Warned, warnings: readonly 
   return warnings.length === 0 ? answer : { ...answer, warnings: [...warnings, ...(answer.warnings ?? [])] };
 }
 
-/** Checks the options of a read at its first step. It has no single answer, so each item gets the warnings. */
-export async function* readChecked<Options extends object, T extends object>(
+/** Throws a `TypeError` for a text that UTF-8 would silently change. `what` is "command" or "question". */
+export function checkText(what: string, text: string): void {
+  if (!text.isWellFormed()) throw new TypeError(`the ${what} has half of a surrogate pair`);
+}
+
+/** Copies the options of a read now, and checks them at its first step. It has no single answer, so each item gets the warnings. */
+export function readChecked<Options extends object, T extends object>(
+  options: Options | undefined,
+  names: Names,
+  read: (known: Options) => AsyncIterable<T>,
+): AsyncGenerator<T & Warned, void, undefined> {
+  return checkAndRead(copyOf(options), names, read);
+}
+
+async function* checkAndRead<Options extends object, T extends object>(
   options: Options | undefined,
   names: Names,
   read: (known: Options) => AsyncIterable<T>,

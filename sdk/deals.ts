@@ -5,11 +5,13 @@
  *     const { step, seals } = await deal.call.offer({ name, order }, { attach: [terms], key });
  *     const proof = await deal.disclose({ step, seals });                      // for `checkDisclosure`
  */
+
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { base64Of } from "./base64.ts";
 import type { Disclosure } from "./check-disclosure.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "./check-options.ts";
 import type { Contract, ContractTypes } from "./contract.ts";
+import { copyOf } from "./copy-of.ts";
 import type { Gateway } from "./http.ts";
 import type { Call } from "./ledger.ts";
 import { fromJson, toJson } from "./native-values.ts";
@@ -87,13 +89,15 @@ export function dealsOf(gateway: Gateway): Deals;
 export function dealsOf(gateway: Gateway): unknown {
   const { json } = gateway;
   return {
-    open: async (contract: ModuleInterface | null, options: OpenOptions = {}) => {
+    open: async (given: ModuleInterface | null, options: OpenOptions = {}) => {
+      const contract = copyOf(given);
       if (contract !== null && !text(contract?.hash))
         throw new TypeError("contract: expected the output of juno hopper types, or null");
       const opening = await openDeal(gateway, contract?.hash, options);
       return warned({ ...dealOf(gateway, opening.deal, contract ?? undefined), opening }, opening.warnings ?? []);
     },
-    get: async (id: string, contract?: ModuleInterface) => {
+    get: async (id: string, given?: ModuleInterface) => {
+      const contract = copyOf(given);
       const deal = dealOf(gateway, id, contract);
       const { hash } = (await deal.state()).contract ?? {};
       if (contract !== undefined && hash !== contract.hash)
@@ -160,7 +164,7 @@ export function dealOf(gateway: Gateway, id: string, contract?: ModuleInterface)
 
 /** The gateway opens the deal with `contract`, which is the hash or the path of one that it allows. */
 export function openDeal(gateway: Gateway, contract: string | undefined, options: OpenOptions): Promise<Api.DealStep> {
-  return takeStep(gateway, "/v1/deals", { with: options.with, contract }, options, openNames);
+  return takeStep(gateway, "/v1/deals", { with: copyOf(options.with), contract }, options, openNames);
 }
 
 async function takeStep(

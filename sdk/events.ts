@@ -71,6 +71,7 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
         if (entry.last !== undefined) next = Math.max(next, entry.next ?? entry.last + 1);
         if (entry.index === undefined || entry.index < next) continue;
         next = entry.index + 1;
+        gateway.onAnswer?.(entry);
         yield entry as Entry;
       }
     } catch (error) {

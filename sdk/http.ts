@@ -6,6 +6,8 @@ export type Gateway = {
   readonly request: (path: string, options?: RequestOptions) => Promise<Response>;
   /** The same for an answer in JSON; `T` is its type by docs/clients/http.md. */
   readonly json: <T>(path: string, options?: RequestOptions) => Promise<T>;
+  /** To be called with each result or entry that did not come from `json` (seen-index.ts). */
+  readonly onAnswer?: (answer: unknown) => void;
 };
 
 export type RequestOptions = {
@@ -23,6 +25,8 @@ export type Token = string | (() => string | Promise<string>);
 export function openGateway(url: string, token: Token | undefined): Gateway {
   const base = new URL(url).href.replace(/\/+$/, "");
   const request: Gateway["request"] = async (path, { method = "GET", headers = {}, body, signal } = {}) => {
+    // Before the wait for the token, during which the caller may change the body.
+    const content = body === undefined ? {} : { body: JSON.stringify(body) };
     const init: RequestInit = {
       method,
       headers: {
@@ -30,7 +34,7 @@ export function openGateway(url: string, token: Token | undefined): Gateway {
         ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         ...headers,
       },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      ...content,
       ...(signal === undefined ? {} : { signal }),
     };
     await noticeClosedConnections();

@@ -1,4 +1,5 @@
 /** A cluster's ledger over HTTP. */
+
 import type { JsonRow } from "../hopper/json/columns.ts";
 import type { SignedFile } from "../state-machine/proposal.ts";
 import type { TypedExpectation } from "../state-machine/typed-call.ts";
@@ -7,14 +8,17 @@ import { checkCommand, checkOptions, queryNames, readChecked, type Warned, warne
 import type { Proof } from "./check-proof.ts";
 import type { EntryReceipt } from "./check-receipt.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
+import { copyOf } from "./copy-of.ts";
 import { type Deals, dealsOf } from "./deals.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, openGateway, type Token } from "./http.ts";
+import { copyOfGenesis } from "./members.ts";
 import { toJson } from "./native-values.ts";
 import { batchNames, eventNames, filterNames, ledgerNames, resultNames, rowNames, sendNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
+import { withSeenIndex } from "./seen-index.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
 import { createSignedSender, sendSigned } from "./signed-sender.ts";
@@ -29,6 +33,8 @@ export type LedgerOptions = {
   readonly genesis?: GenesisFile;
   /** The same for the interfaces of the modules that you call: a false one could swap two parameters. */
   readonly interface?: SendOptions["interface"];
+  /** Reads do not wait until the gateway has all that this ledger has seen. */
+  readonly staleReads?: boolean;
 };
 
 /** A command as text, a call of a published contract, or one that end users have signed (`signCall`). */
@@ -44,7 +50,7 @@ export type ResultOptions = {
 };
 
 export type QueryOptions = {
-  /** The answer is of this log index or a later one. It includes this gateway's own commands anyway. */
+  /** The answer is of this log index or a later one. It includes all that this ledger has seen anyway. */
   readonly atLeast?: number;
   /** Adds `receipt`, for `checkReceipt`. */
   readonly receipt?: boolean;
@@ -88,13 +94,16 @@ export type HttpLedger = Warned & {
 /** Opens no connection yet. */
 export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedger {
   const ownWarnings = checkOptions(settings, ledgerNames);
-  const { token, signer, genesis: own, interface: trusted } = settings;
+  const { token, signer, genesis: own } = settings;
+  const trusted = copyOf(settings.interface);
   if (signer === undefined && (own ?? trusted) !== undefined)
     ownWarnings.push("genesis and interface were ignored: without a signer, the gateway's answers are trusted");
-  const gateway = openGateway(url, token);
+  const plain = openGateway(url, token);
+  const gateway = settings.staleReads ? plain : withSeenIndex(plain);
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
-  const sender = signer && createSignedSender(gateway, signer, own);
+  const sender =
+    signer && createSignedSender(gateway, { client: signer.client, sign: signer.sign }, own && copyOfGenesis(own));
   const ledger: HttpLedger = {
     send: async (command, options) => {
       const { body, warnings } = bodyOf(command);
@@ -103,8 +112,9 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       const [result] =
         sender === undefined
           ? [await sendOnce<Result>(gateway, "/v1/commands", body, sending).catch(refusedResult)]
-          : await sendSigned(sender, [body], sending, options?.interface ?? trusted);
+          : await sendSigned(sender, [body], sending, copyOf(options?.interface) ?? trusted);
       if (result === undefined) throw new Error("assert: a command has a result");
+      gateway.onAnswer?.(result);
       if (!result.ok) throw new Refused(warned(result, warnings));
       return warned(result, warnings);
     },
@@ -114,7 +124,8 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       const results =
         sender === undefined
           ? (await sendOnce<{ results: Result[] }>(gateway, "/v1/batch", { commands }, sending)).results
-          : await sendSigned(sender, commands, sending, options?.interface ?? trusted);
+          : await sendSigned(sender, commands, sending, copyOf(options?.interface) ?? trusted);
+      gateway.onAnswer?.({ results });
       return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
     result: async (client, request, options = 0) => {
@@ -123,6 +134,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       const path = `/v1/commands/${client}/${request}?wait=${given.wait ?? 0}${given.receipt ? "&receipt=1" : ""}`;
       const answer = await json<Result | Pending>(path).catch(refusedResult);
       if ("pending" in answer) throw new StillPending(undefined, client, request);
+      gateway.onAnswer?.(answer);
       return warned(answer, warnings);
     },
     query: async (module, expression, options) => {
@@ -137,12 +149,14 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       return warned(answer, warnings);
     },
     rows: (table, options) => readChecked(options, rowNames, (known) => rowsOf(gateway, table, known)),
-    contract: (module) =>
-      typedContract(
+    contract: (given) => {
+      const module = copyOf(given);
+      return typedContract(
         gateway,
         (call, options) => ledger.send(call, { interface: [module, trusted ?? []].flat(), ...options }),
         module,
-      ),
+      );
+    },
     books: booksOf(gateway),
     deals: dealsOf(gateway),
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
@@ -167,7 +181,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
 function bodyOf(command: Command): { readonly body: CommandBody; readonly warnings: string[] } {
   if (typeof command === "string") return { body: { command }, warnings: [] };
   const { known, warnings } = checkCommand(command);
-  if ("signed" in known) return { body: known, warnings };
+  if ("signed" in known) return { body: copyOf(known), warnings };
   return { body: { call: toJson(known) as JsonCall }, warnings: [...warnings, ...lostInJson("gas", known.gas)] };
 }
 

@@ -5,6 +5,7 @@
  *
  * Source: docs/clients/other-languages.md, Following the members.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { encodeConfiguration, type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { type ConfigurationFile, inForceOfFile } from "../wire/configuration-json.ts";
@@ -21,6 +22,7 @@ import {
 } from "../wire/proven-changes.ts";
 import { type Checked, type ConfigurationProof, type Digest, sameBytes } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
+import { copyOf } from "./copy-of.ts";
 import { type Founding, type GenesisFile, readGenesis } from "./genesis.ts";
 import { isSigned } from "./verify.ts";
 
@@ -50,7 +52,7 @@ export function withConfiguration(genesis: GenesisFile, configuration: Configura
   if (given === undefined) throw new TypeError("not a configuration.json of this cluster");
   const earlier = trustedIn(genesis);
   const trusting: Trusting = {
-    ...genesis,
+    ...copyOf(genesis),
     [trustedKey]: earlier !== undefined && earlier.origin.index > given.origin.index ? earlier : given,
   };
   return trusting;
@@ -63,12 +65,28 @@ function trustedIn(file: Trusting): InForce | undefined {
 /** What is known of each genesis already, so that no signature is checked twice. */
 const known = new WeakMap<GenesisFile, ProvenChanges>();
 
+/** The caller may have refilled its object with another cluster's genesis. */
+function knownOf(file: GenesisFile, founding: Founding): ProvenChanges {
+  const before = known.get(file);
+  const proven =
+    before !== undefined && sameBytes(before.checks.cluster, founding.cluster) ? before : noChanges(founding);
+  known.set(file, proven);
+  return proven;
+}
+
+/** Changes of the members that are proved to the copy also count in checks against the original. */
+export function copyOfGenesis(file: GenesisFile): GenesisFile {
+  const copy = copyOf(file);
+  const founding = readGenesis(file);
+  if (founding.ok) known.set(copy, knownOf(file, founding.value));
+  return copy;
+}
+
 /** `changes` are nodes' signed answers in base64. A reason says what is wrong with the genesis, or that validators contradict each other. */
 export function membersOf(file: GenesisFile, changes: readonly string[] = []): Checked<Members> {
   const founding = readGenesis(file);
   if (!founding.ok) return founding;
-  const proven = follow(known.get(file) ?? noChanges(founding.value), changes);
-  known.set(file, proven);
+  const proven = follow(knownOf(file, founding.value), changes);
   const trusted = trustedIn(file);
   if (trusted === undefined) return membersBy(founding.value, proven, undefined);
   const isSettled = proven.conflict?.every(({ origin }) => origin.index > trusted.origin.index) ?? true;

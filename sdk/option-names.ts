@@ -14,6 +14,7 @@ const time: Fits = (value) => text(value) || value instanceof Date;
 /** Without its `signer` or `genesis`, a ledger would trust the gateway unnoticed. */
 export const ledgerNames: Names = {
   known: {
+    staleReads: kinds.switch,
     token: (value) => text(value) || kinds.function(value),
     signer: object,
     genesis: object,

@@ -6,6 +6,7 @@ import { encodeContractCommand } from "../state-machine/contract-command.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
 import { encodeTypedCall, splitTable } from "../state-machine/typed-call.ts";
 import { payloadBytesMax } from "../wire/limits.ts";
+import { checkText } from "./check-options.ts";
 import type { Call, CommandBody } from "./types.ts";
 
 type Context = {
@@ -23,6 +24,7 @@ export async function payloadOf(
 ): Promise<Uint8Array> {
   const [unknownField] = Object.keys(others);
   if (unknownField !== undefined) throw new TypeError(`${unknownField}: a signed command has no other fields`);
+  checkText("command", command);
   let payload: Uint8Array = new TextEncoder().encode(command);
   if (call !== undefined) payload = await encodeCall(call, context);
   if (signed !== undefined) payload = await encodeSigned(signed, context);

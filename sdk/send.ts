@@ -70,6 +70,7 @@ export function sendOnce<T extends object>(
       options,
     );
     const answer = (await response.json()) as T;
+    gateway.onAnswer?.(answer);
     if (response.status !== 202) return answer;
     sending.address = answer;
     return undefined;

@@ -5,6 +5,7 @@
  *     const signed = await signCall({ genesis, interface: invoice, call, keys: [keyPair], after: index });   // in the browser
  *     await ledger.send({ signed });                                                                         // in the service
  */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import {
@@ -19,6 +20,7 @@ import {
 import { encodeTypedCall, type ShownCall, showTypedCall, type TypedCall } from "../state-machine/typed-call.ts";
 import type { Checked } from "../wire/types.ts";
 import { checkCommand, checkOptions, commandGuards, kinds, type Warned } from "./check-options.ts";
+import { copyOf } from "./copy-of.ts";
 import { type GenesisFile, readGenesis } from "./genesis.ts";
 import { membersAfter, principalOfKey } from "./named-members.ts";
 import { toJson } from "./native-values.ts";
@@ -61,7 +63,9 @@ export function principalOf(publicKey: PublicKey): string | Promise<string> {
 export async function signCall(options: SignCallOptions): Promise<SignedFile & Warned> {
   // The signed file has a fixed form, so the warnings are a property that JSON leaves out.
   const warnings = [...checkOptions(options, signNames), ...checkCommand(options.call ?? {}).warnings];
-  const { genesis, interface: given, call, keys, after } = options;
+  const { interface: given, call, after } = options;
+  const genesis = copyOf(options.genesis);
+  const keys = copyOf(options.keys);
   if (!Number.isSafeInteger(after) || after < 0) throw new TypeError("after: expected a recent log index");
   if (keys.length === 0) throw new TypeError("keys: expected at least one key");
   const find = (path: string): ModuleInterface | undefined => [given].flat().find((one) => one.path === path);
@@ -80,7 +84,7 @@ export async function signCall(options: SignCallOptions): Promise<SignedFile & W
 
 /** Adds a further party's signature. Show that party the call first: `readSignedCall`. */
 export async function addSignature(genesis: GenesisFile, signed: SignedFile, key: KeyPair): Promise<SignedFile> {
-  return signedFileOf(await signWith(genesis, must(readSignedFile(signed)), key));
+  return signedFileOf(await signWith(copyOf(genesis), must(readSignedFile(signed)), key));
 }
 
 /** The call in a signed file, and the principals that it lists. It checks no signature. Throws a `TypeError` for anything else. */

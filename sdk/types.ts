@@ -24,6 +24,10 @@ export type Balances = {
     readonly debits?: string;
     /** For a period: the sum of its negative legs. */
     readonly credits?: string;
+    /** The part of `debits` that is reversed postings and their reversals, if the period has any. */
+    readonly undoneDebits?: string;
+    /** The same part of `credits`. */
+    readonly undoneCredits?: string;
     /** With the book's decimals, such as -12.50. A debit is positive. */
     readonly balance: string;
     /** Absent with `depth`, like `floor`. */

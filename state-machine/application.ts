@@ -26,6 +26,9 @@ export type Application = {
 /** The export `create` of an application's module. Without a snapshot, it returns the first state. */
 export type CreateApplication = (snapshot?: Uint8Array) => Application;
 
+/** The exports of a module. `commandMs` is the time that it declares for a command, or 0. */
+export type ApplicationModule = { readonly create: CreateApplication; readonly commandMs: number };
+
 /** Queries name this in the place of a contract's path. That keeps their bytes apart from the questions that nodes answer themselves. */
 export const applicationPath = "application";
 

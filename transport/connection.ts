@@ -58,8 +58,8 @@ export type Connection = {
   /** Stops reading until `resume`: there is no `onFrame`, and the peer's writes come to a halt. */
   pause(): void;
   resume(): void;
-  /** Ends the connection at once; `reason` is a fixed word, since it is counted by its text. */
-  close(reason: string): void;
+  /** Ends the connection at once; `reason` is a fixed word, since it is counted by its text. A short `last` frame usually still arrives. */
+  close(reason: string, last?: Uint8Array): void;
 };
 
 /** Functions for the owner of a connection only. */
@@ -142,7 +142,10 @@ export function runConnection(wiring: Wiring): Link {
     send: (frame) => send(state, frame),
     pause: () => pause(state),
     resume: () => resume(state),
-    close: (reason) => shut(state, `app: ${reason}`),
+    close: (reason, last) => {
+      if (last !== undefined && !state.closed) for (const piece of encodeFrames([last], framing)) socket.write(piece);
+      shut(state, `app: ${reason}`);
+    },
     wake: state.writer.wake,
     end: () => end(state),
     shut: (reason) => shut(state, reason),

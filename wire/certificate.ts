@@ -5,7 +5,16 @@
  */
 import { encodeSigned } from "./envelope.ts";
 import { bytesFieldBytes, numberFieldBytes, putBytes, putNumber, putVarint, varintBytes } from "./fields.ts";
-import type { Body, Certificate, Digest, ElectionProof, Endorsement, NodeId, TimeoutCertificate } from "./types.ts";
+import type {
+  Body,
+  Certificate,
+  Digest,
+  ElectionProof,
+  Endorsement,
+  NodeId,
+  SyncResponse,
+  TimeoutCertificate,
+} from "./types.ts";
 
 /** A certificate of any kind, with the kind. */
 export type Proof =
@@ -72,4 +81,9 @@ export function encodeCertificate({ term, index, hash, endorsements }: Certifica
     at = putBytes(certificate, at, 0x12, part.signature);
   }
   return certificate;
+}
+
+/** The certificate of a SYNC response that begins where it ends: a leader passes certificates on in this form. */
+export function passedCertificateIn({ $case, value }: Body): SyncResponse["end"] {
+  return $case === "syncResponse" && value.prevIndex === value.end?.value.index ? value.end : undefined;
 }

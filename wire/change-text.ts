@@ -1,4 +1,5 @@
 /** Writes a logged change of the configuration for people. Audits, gateways and receipts all use these words. */
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { decodeChange, type Step } from "./change.ts";
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "./commanders.ts";
 
@@ -27,6 +28,8 @@ export function stepText(step: Step): string {
       return `threshold ${step.value}`;
     case "readOnly":
       return step.value === "" ? "read-only off" : `read-only on: ${step.value}`;
+    case "application":
+      return `application ${bytesToHex(step.value)}`;
     case "rules":
       return `rules ${step.value}`;
   }

@@ -27,7 +27,7 @@ export type Entries = {
   readonly terms: Float64Array;
   /** For commands that this node has just verified: a hint for each (see hints.ts), or zeros. */
   readonly hints?: Uint8Array;
-  /** For the same commands: the account of the member that delivered each. */
+  /** For the same commands: the account of the member that delivered each, which is positive for a client. */
   readonly payers?: readonly number[];
 };
 

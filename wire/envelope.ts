@@ -116,6 +116,8 @@ export function openInPlace(
   return outcome.ok ? { ok: true, value: { opened: outcome.value, carried } } : outcome;
 }
 
+export const otherCluster = "another cluster";
+
 type Ids = { readonly cluster: Digest; readonly configuration: Digest };
 
 type Sealed = { readonly signed: Uint8Array; readonly signature: Signature };
@@ -150,7 +152,7 @@ function check({ signed, signature }: Sealed, content: proto.Signed, list: List,
   if (content.domain !== domainOf[content.body.$case]) return refuse("domain tag of another message");
   if (isOfConfiguration(content.body.$case) && content.cluster.length === 32) {
     if (!sameBytes(content.cluster, ids.configuration)) return refuse(otherConfiguration);
-  } else if (!sameBytes(content.cluster, ids.cluster)) return refuse("another cluster");
+  } else if (!sameBytes(content.cluster, ids.cluster)) return refuse(otherCluster);
   // Only here do decoded values get their branded types; the checks below justify it.
   const body = content.body as Body;
   const flaw = flawOf(body, list, signed.length);

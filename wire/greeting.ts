@@ -5,14 +5,15 @@
  *
  * It is a SYNC request that nodes of every version ignore: for the highest possible index, and a lock at the genesis.
  * The hash of that lock holds the id of the greeted node and, before it, one byte that says whether the dialer wants
- * hints (hints.ts).
+ * hints (hints.ts). The byte before that is the number of validators from which on the dialer votes through the leader, or 0.
  */
 import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
 
 const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
-export function greetingOf(node: NodeId, to: NodeId, wantsHints = false): Body {
+export function greetingOf(node: NodeId, to: NodeId, wantsHints = false, throughLeaderFrom = 0): Body {
   const hash = new Uint8Array(32) as Digest;
+  hash[26] = throughLeaderFrom;
   hash[27] = wantsHints ? 1 : 0;
   new DataView(hash.buffer).setUint32(28, to);
   const want = { term: 0 as Term, index: 0 as LogIndex, hash };
@@ -29,4 +30,9 @@ export function greetedBy({ $case, value }: Body): NodeId | undefined {
 /** True if a greeting asks for hints. */
 export function asksForHints({ $case, value }: Body): boolean {
   return $case === "syncRequest" && value.want?.hash[27] === 1;
+}
+
+/** The number of validators from which on a greeting's sender votes through the leader; 0 if it never does. */
+export function throughLeaderFromIn({ $case, value }: Body): number {
+  return $case === "syncRequest" ? (value.want?.hash[26] ?? 0) : 0;
 }

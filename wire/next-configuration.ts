@@ -55,6 +55,8 @@ function afterChange(
   requireBase(change.base, current);
   requireApprovals(checks, current, signer, change);
   if (change.steps.length === 0) refuse("a change without steps");
+  if (change.steps.length > 1 && change.steps.some(({ step }) => step?.$case === "application"))
+    refuse("a new version of the application needs a change of its own");
   const draft: Draft = { ...current, index };
   for (const { step } of change.steps) {
     if (step === undefined) refuse("an empty step");
@@ -122,6 +124,10 @@ function applyStep(checks: ChangeChecks, draft: Draft, step: Step, index: LogInd
     case "rules":
       if (step.value <= draft.rules) refuse(`rules ${draft.rules} are in force already`);
       draft.rules = step.value;
+      return;
+    case "application":
+      // The state records the version, since only the state machine can tell whether it starts.
+      if (step.value.length !== 32) refuse("the hash of the application is not 32 bytes");
       return;
   }
 }

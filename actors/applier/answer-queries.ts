@@ -1,6 +1,6 @@
 /** Answers queries between commands, and at the log index that they wait for. */
 import { bindOutcome, innerQuestionOf, readResultQuestion } from "../../wire/receipt-question.ts";
-import { type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
+import { type ClientId, type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
 import { type Post, tally } from "../mailbox.ts";
 import type { State } from "./applier-state.ts";
@@ -36,7 +36,7 @@ export function answerQueries(state: State): readonly Post[] {
 function answerQuery(state: State, { client, request, question }: Query): void {
   const { io, appliedIndex: index } = state;
   const startedAt = io.now();
-  const outcome = outcomeOf(state, question);
+  const outcome = outcomeOf(state, question, client);
   pauseAfter(state.queries, client, startedAt, io.now());
   tally(state.counters, "queries answered");
   state.answered.push(
@@ -46,11 +46,11 @@ function answerQuery(state: State, { client, request, question }: Query): void {
 }
 
 /** In memory of its own. */
-function outcomeOf({ io, clients }: State, question: Uint8Array): Uint8Array {
+function outcomeOf({ io, clients }: State, question: Uint8Array, client: ClientId): Uint8Array {
   const inner = innerQuestionOf(question);
-  if (inner === undefined) return io.machine.query(question).slice();
+  if (inner === undefined) return io.machine.query(question, client).slice();
   const asked = readResultQuestion(inner);
-  if (asked === undefined) return bindOutcome(inner, io.machine.query(inner));
+  if (asked === undefined) return bindOutcome(inner, io.machine.query(inner, client));
   const results = clients.get(asked.client)?.results;
   return bindOutcome(inner, (results && keptResult(results, asked.request)) ?? new Uint8Array());
 }

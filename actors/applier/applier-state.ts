@@ -1,15 +1,15 @@
 /** The applier's state, configuration and I/O, for the files that it is divided into. */
 
 import type { Entries } from "../../wire/entries.ts";
-import type { ClientId, LogIndex } from "../../wire/types.ts";
+import type { ClientId, Configuration, LogIndex } from "../../wire/types.ts";
 import type { Counters, Post } from "../mailbox.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
+import type { Comparisons } from "./disagreement.ts";
 import type { Pace } from "./encode-state.ts";
 import type { Expiry } from "./expire-results.ts";
 import type { LeafQueue } from "./leaf-queue.ts";
 import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
-import type { DifferingRoots } from "./reported-roots.ts";
 import type { ReportedStates } from "./reported-states.ts";
 import type { ReportCodec } from "./reports.ts";
 import type { ResultsKept } from "./results-kept.ts";
@@ -41,13 +41,15 @@ export type StateMachine = {
   readonly lastGas?: () => number;
   /** Under rules that hash outcomes into a tree: how many validators' roots must differ to stop this node. Default: no tree. */
   readonly rootQuorum?: () => number | undefined;
+  /** The validators whose reports count now. Without them, no disagreement is reported. */
+  readonly configuration?: () => Pick<Configuration, "validators">;
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**
    * Answers a question about the state with the canonical bytes of an outcome, valid until the next call. Changes
-   * nothing and never throws. Equal questions after equal commands have equal answers on every node.
+   * nothing and never throws. Equal questions after equal commands have equal answers on every node, except for trials of an application.
    */
-  readonly query: (question: Uint8Array) => Uint8Array;
+  readonly query: (question: Uint8Array, client?: ClientId) => Uint8Array;
   /** 32 bytes; takes time in proportion to the size of the state. */
   readonly stateHash: () => Uint8Array;
   /**
@@ -82,6 +84,8 @@ export type Io = {
   readonly checkpoint: (index: LogIndex) => Sink;
   /** Opens the destination for a state whose hash was requested. */
   readonly hashState: (index: LogIndex) => Sink;
+  /** Called instead if the state machine cannot write that state. Without it, the error ends the applier. */
+  readonly hashFailed?: (index: LogIndex, error: unknown) => void;
   /** Called when validators agree on this node's newest checkpoint, with the signed commands in which they report it. */
   readonly agreed: (index: number, reports: readonly Uint8Array[]) => void;
   /**
@@ -89,6 +93,8 @@ export type Io = {
    * newer checkpoint has replaced it. Throws.
    */
   readonly diverged: (index: number, isNewest: boolean, hashes: Hashes) => never;
+  /** Called when validators begin or cease to disagree. */
+  readonly warn?: (text: string) => void;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Delivers `later` mail after `ms` milliseconds. */
@@ -108,7 +114,7 @@ export type State = {
   readonly reports: ReportedStates;
   /** Undefined before the first entry under rules that hash outcomes. */
   tree: RecentTree | undefined;
-  readonly differing: DifferingRoots;
+  readonly comparisons: Comparisons;
   /** The last entry after which validators have to report: any but their own reports. */
   lastToReport: number;
   /** True while the receiver holds commands until the agreed time is fresh. */

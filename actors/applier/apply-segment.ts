@@ -9,10 +9,10 @@ import { tally } from "../mailbox.ts";
 import { answerDue } from "./answer-queries.ts";
 import type { State } from "./applier-state.ts";
 import { isCheckpointDue, keepPace } from "./checkpoints.ts";
+import { addStateReport, compareRoot, forgetReports } from "./disagreement.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults } from "./expire-results.ts";
 import { addLeaf, beginLeaves, createRecentTree, endLeaves } from "./recent-tree.ts";
-import { compareRoot } from "./reported-roots.ts";
 import { keepReport } from "./reported-states.ts";
 import { addResult, createResultsKept, dropResults, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";
@@ -105,7 +105,7 @@ function applyUpTo(
     if (state.io.machine.isChange?.(id)) {
       renumber(state);
       client = undefined;
-      state.differing.clear();
+      forgetReports(state);
       hashesOutcomes = state.io.machine.rootQuorum?.() !== undefined;
     }
     if (hashesOutcomes) {
@@ -123,7 +123,10 @@ function applyUpTo(
 function readReport(state: State, entries: Entries, row: number, outcome: Uint8Array): void {
   const { decode, isAccepted } = state.io.machine.reportCodec;
   const command = decode(payloadAt(entries, row));
-  if (command?.kind === "state") keepReport(state.reports, command, entries, row);
+  if (command?.kind === "state") {
+    keepReport(state.reports, command, entries, row);
+    addStateReport(state, (entries.clients[row] ?? 0) as ClientId, command);
+  }
   if (command?.kind !== "clock" || !isAccepted(outcome)) return;
   // A clock without an index asks all validators to report.
   if (command.applied === undefined) state.lastToReport = state.appliedIndex + 1;

@@ -1,10 +1,12 @@
 /** Encodes the applier's state between commands, for checkpoints and for operators who request its hash. */
+
 import type { Digest, LogIndex } from "../../wire/types.ts";
 import type { State } from "./applier-state.ts";
 import { beginCheckpoint, compareWithAgreed, encodePiece } from "./checkpoints.ts";
+import { compareStates } from "./disagreement.ts";
 import { reportsOf } from "./reported-states.ts";
 import { freezeSnapshot } from "./snapshot.ts";
-import { beginHash, hashPiece, interruptHash, wantHash } from "./state-hash.ts";
+import { beginHash, dropWanted, hashPiece, interruptHash, wantHash } from "./state-hash.ts";
 
 export function startCheckpoint(
   { io, clients, results, checkpoints, hashes, tree }: State,
@@ -24,7 +26,13 @@ export function startHash({ io, checkpoints, hashes, appliedIndex }: State): voi
     wantHash(hashes, appliedIndex, appliedIndex);
     return;
   }
-  beginHash(hashes, appliedIndex, io.machine.freeze(), io.hashState(appliedIndex));
+  try {
+    beginHash(hashes, appliedIndex, io.machine.freeze(), io.hashState(appliedIndex));
+  } catch (error) {
+    if (io.hashFailed === undefined) throw error;
+    dropWanted(hashes, appliedIndex);
+    io.hashFailed(appliedIndex, error);
+  }
 }
 
 /** Keeps encoding from delaying commands. Times are in milliseconds. */
@@ -88,7 +96,9 @@ function encodeNext(state: State): boolean {
 }
 
 /** Compares this node's last checkpoints with the one that validators agree on. */
-export function compare({ checkpoints, reports, io }: State): void {
+export function compare(state: State): void {
+  const { checkpoints, reports, io } = state;
+  compareStates(state);
   const judged = compareWithAgreed(checkpoints, io.machine.agreed());
   if (judged.kind === "other") io.diverged(judged.index, judged.isNewest, judged.hashes);
   if (judged.kind === "same" && judged.isNewest) io.agreed(judged.own.index, reportsOf(reports, judged.own));

@@ -33,12 +33,17 @@ export function wantHash(hashes: StateHashes, at: LogIndex, applied: LogIndex): 
 }
 
 export function beginHash(hashes: StateHashes, index: LogIndex, machine: FrozenStateMachine, sink: Sink): void {
+  dropWanted(hashes, index);
+  hashes.underWay = { index, pieces: machine.pieces, sink };
+}
+
+/** Forgets the requests up to this index. */
+export function dropWanted(hashes: StateHashes, index: LogIndex): void {
   setWanted(
     hashes,
     hashes.wanted.filter((at) => at > index),
   );
   hashes.overdue = false;
-  hashes.underWay = { index, pieces: machine.pieces, sink };
 }
 
 /** Ends the hash in progress, since the state machine is about to be frozen for another purpose. */

@@ -5,7 +5,7 @@
 
 import { mayCommand } from "../../consensus/change.ts";
 import type { Carried } from "../../wire/carried.ts";
-import { type Proof, statementBytes } from "../../wire/certificate.ts";
+import { type Proof, passedCertificateIn, statementBytes } from "../../wire/certificate.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { isConfigurationCommand } from "../../wire/configuration.ts";
 import { isOfConfiguration, signedByClient } from "../../wire/domain.ts";
@@ -93,7 +93,7 @@ export function admit(members: Members, entrance: Entrance, received: Uint8Array
     checks.push(...endorsed.value);
   }
   const { commands, malformedCommands, isSpecial } = commandsIn(members, frame, opened, carried);
-  const lane = laneOf(opened);
+  const lane = carried.count === 0 && passedCertificateIn(opened.body) !== undefined ? "votes" : laneOf(opened);
   return {
     ok: true,
     value: { members, lane, frame, opened, isSigned, checks, commands, malformedCommands, isSpecial, hints },

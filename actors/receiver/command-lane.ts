@@ -5,6 +5,7 @@
  * whatever name it does so, and only its own connections are not read.
  */
 
+import { isWorthABatch } from "../../consensus/pacing/batching.ts";
 import type { ExpectedWork } from "../../consensus/pacing/command-cost.ts";
 import {
   addItem,
@@ -182,7 +183,7 @@ export function mayStartCommands(
   batchCommandsMax: number = Number.POSITIVE_INFINITY,
 ): boolean {
   if (waiting.size === 0 || isStuck || running.length >= tasksPerLaneMax) return false;
-  const mayWait = isGathering && others === 0 && 2 * commands < batchCommandsMax;
+  const mayWait = isGathering && others === 0 && !isWorthABatch(commands, batchCommandsMax);
   return commands >= gatheredMax || (running.length === 0 && !mayWait);
 }
 

@@ -3,6 +3,7 @@
  * for which enough votes are being checked, and messages of past terms and elections.
  */
 import type { VoteKind } from "../../consensus/evidence-book.ts";
+import { passedCertificateIn } from "../../wire/certificate.ts";
 import { type LogIndex, type NodeId, type Term, textOfBytes } from "../../wire/types.ts";
 import { isPointVote } from "../../wire/vote-codec.ts";
 import type { Admitted } from "./admission.ts";
@@ -68,8 +69,11 @@ export function isLate(known: KnownVotes, { opened, commands, malformedCommands 
       return body.value.index <= committedUpTo || body.value.term < term || isSame(certified.replication, body.value);
     case "commitVote":
       return body.value.index <= committedUpTo || isSame(certified.commit, body.value);
-    case "syncResponse":
+    case "syncResponse": {
+      const passed = passedCertificateIn(body);
+      if (passed !== undefined && isSame(certified[passed.$case], passed.value)) return true;
       return (body.value.end?.value.index ?? 0) <= committedUpTo;
+    }
     default:
       return false;
   }

@@ -91,9 +91,15 @@ export function onInterval(entrance: PeerEntrance, passedMs: number): void {
   regulate(entrance);
 }
 
-/** A certificate was made: it pays for each peer's vote, and for as much again, such as the leader's AE. */
-export function onCertified({ peers }: PeerEntrance): void {
-  for (const { account } of peers.all.values()) pay(account, 2 * (costs.frame + costs.signature));
+/**
+ * A certificate was made: it pays for each peer's vote, and for as much again, such as the leader's AE. The leader may have delivered
+ * all votes of the certificate.
+ */
+export function onCertified({ peers, votes }: PeerEntrance): void {
+  for (const { account, node } of peers.all.values()) {
+    const delivered = node === votes.leader ? votes.othersNeeded + 1 : 0;
+    pay(account, (2 + delivered) * (costs.frame + costs.signature));
+  }
 }
 
 /** Stops reading peers that are in debt or have too much waiting, and resumes the others. */

@@ -5,7 +5,7 @@
  * cannot be replayed that way (wire/greeting.ts). So connections with a greeting are counted apart from those
  * without, which are of nodes of version 0.1 or of impostors: an impostor never uses up the account of the real node.
  */
-import { asksForHints, greetedBy } from "../../wire/greeting.ts";
+import { asksForHints, greetedBy, throughLeaderFromIn } from "../../wire/greeting.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { type Account, type Accounts, accountOf, peerAccountId } from "./accounts.ts";
 import type { Admitted } from "./admission.ts";
@@ -25,6 +25,8 @@ export type Peer = {
   waitingBytes: number;
   /** Its connections are not read. */
   held: boolean;
+  /** As in its last greeting. */
+  throughLeaderFrom: number;
 };
 
 export type Peers = {
@@ -39,6 +41,8 @@ export type Peers = {
   readonly wantHints: Set<NodeId>;
   /** Peers for which that has changed, until the sender knows it. */
   readonly hintsChanged: Set<NodeId>;
+  /** The `throughLeaderFrom` of each peer that has greeted, until consensus knows it. */
+  readonly greetings: Map<NodeId, number>;
   /** A connection was identified or has ended since consensus last heard who reaches this node. */
   isReachChanged: boolean;
 };
@@ -52,6 +56,7 @@ export function createPeers(self: NodeId, others: number, accounts: Accounts): P
     all: new Map(),
     wantHints: new Set(),
     hintsChanged: new Set(),
+    greetings: new Map(),
     isReachChanged: false,
   };
 }
@@ -71,6 +76,12 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
   if (!isValid()) return { ok: false, reason: forged };
   const peer = join(peers, connection, opened.signer as NodeId, greeted !== undefined);
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
+  const throughLeaderFrom = throughLeaderFromIn(opened.body);
+  // A dialer also opens a second connection just to test the network.
+  if (peer.greeted && (peer.connections.size === 1 || throughLeaderFrom !== peer.throughLeaderFrom)) {
+    peer.throughLeaderFrom = throughLeaderFrom;
+    peers.greetings.set(peer.node, throughLeaderFrom);
+  }
   return { ok: true, value: peer };
 }
 
@@ -97,6 +108,7 @@ function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
     waitingFrames: 0,
     waitingBytes: 0,
     held: false,
+    throughLeaderFrom: 0,
   };
 }
 

@@ -53,7 +53,7 @@ type Config = {
   readonly self: NodeId;
   readonly applier: Pick<
     Applier,
-    "checkpoints" | "clients" | "tree" | "lastToReport" | "isTimeWanted" | "appliedIndex"
+    "checkpoints" | "comparisons" | "clients" | "tree" | "lastToReport" | "isTimeWanted" | "appliedIndex"
   >;
   readonly machine: Heard;
   /** Signs a command as this validator. */
@@ -110,9 +110,19 @@ export function tickStatements(own: Statements, time: number, now: number): read
     posts.push(ownCommand(own.lastClock.frame));
   }
   const [checkpoint, saidUpTo] = [applier.checkpoints.own.at(-1), machine.saidUpTo(self)];
-  if (checkpoint !== undefined && checkpoint.index > saidUpTo && isDue(own.state, saidUpTo, now))
+  // After a restart has corrected the state, the log refuses a second report. Other nodes still read it, which ends their disagreement.
+  const isCorrected = applier.comparisons.states.differing.has(clientIdOf(self));
+  if (checkpoint !== undefined && (checkpoint.index > saidUpTo || isCorrected) && isDue(own.state, saidUpTo, now))
     posts.push(ownCommand(signed(own, { kind: "state", ...checkpoint })));
   return posts;
+}
+
+/** Milliseconds until the next tick. While nothing is to be said, one a second is enough, until the applier gets mail. */
+export function nextTickMs({ self, applier, machine, probe, check }: Statements, time: number): number {
+  const needsTime = applier.isTimeWanted || probe !== undefined || machine.clockShown(self) !== undefined;
+  const isResting = !needsTime && check.doubt === undefined && applier.lastToReport <= machine.reported(self).index;
+  const everyMs = isResting ? reportEveryMs : statementsMs;
+  return everyMs - (time % everyMs);
 }
 
 /** Any request that is on its way will do, also an earlier one. */

@@ -264,10 +264,10 @@ function fillColumns(columns: Columns, filled: number, packed: Packed, leaves: L
 }
 
 function postOf(task: Task, packed: Packed, verdict: BatchVerdict): readonly Post[] {
-  const { opened } = packed.admitted;
+  const { opened, lane } = packed.admitted;
   if (opened === undefined) return [];
   const { $case } = opened.body;
-  return $case === "appendEntries" || $case === "syncResponse"
+  return $case === "appendEntries" || ($case === "syncResponse" && lane === "appends")
     ? entriesPost(task, packed, opened.body, verdict)
     : listed(mailOfPeer(opened));
 }

@@ -7,26 +7,33 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readKeyFile } from "../../config/files/key-file.ts";
 import type { Layout } from "../../config/layouts.ts";
+import { flawOfOpenFiles } from "../../config/open-files.ts";
+import { sharingText } from "../../config/shared-processors.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
+import { labelled } from "../report/series.ts";
 import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
-import { environmentWithoutSettings, type Machine, machineAt } from "./machine.ts";
+import type { ClusterRecord, Journal } from "./journal.ts";
+import { environmentWithoutSettings, type Machine, machineAt, type NodeReading } from "./machine.ts";
 import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
+import { endedTerms } from "./watch-nodes.ts";
 import { at, type Sender, startDriver, type Workload } from "./workloads.ts";
 
 export type Host = { readonly address: string; readonly enter: readonly string[]; readonly machine?: Machine };
 
 export type BenchClusterOptions = {
-  /** 1 to 32. */
+  /** Gets the cluster's layout, its changes of the leader, and its nodes' logs, under `name`. */
+  readonly journal?: Journal | undefined;
+  readonly name?: string;
   readonly nodes: number;
   readonly engine: EngineName;
   /** Verifying threads of each node; as `juno init` chooses unless given. */
@@ -68,6 +75,7 @@ export type BenchCluster = AsyncDisposable & {
   readonly statuses: () => Promise<NodeStatus[]>;
   /** Processor milliseconds of all running nodes, since their start. */
   readonly cpuMs: () => Promise<number>;
+  readonly readings: () => Promise<NodeReading[]>;
   readonly pids: readonly number[];
   /** Waits for a leader that most nodes follow. */
   readonly leader: () => Promise<number>;
@@ -86,6 +94,8 @@ const leaderWithinMs = 120_000;
 /** Creates and starts a cluster, and waits for its leader; cleans up if that fails. */
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
   options.signal.throwIfAborted();
+  if (options.hosts?.[0]?.machine === undefined)
+    requireOpenFiles({ nodes: options.nodes, clients: options.clients ?? 1 });
   await using cleaning = new AsyncDisposableStack();
   const dir = mkdtempSync(join(tmpdir(), "juno-bench-"));
   cleaning.defer(() => rmSync(dir, { recursive: true, force: true }));
@@ -97,16 +107,58 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   const needsRules = options.checkout !== undefined && hasMoney(options.checkout);
   if (needsRules && (await cluster.statuses()).some(({ rules = 1 }) => rules === 1))
     await runJuno(options, ["rules", "2", "--dir", dir]);
-  const pids = (await cluster.statuses()).map(({ pid }) => pid);
-  cleaning.move();
-  return { ...cluster, pids };
+  let first = await cluster.statuses();
+  // A quorum can elect its leader before the last node has chosen its layout.
+  while (first.some(({ starting }) => starting !== undefined)) {
+    await sleep(100, undefined, { signal: cluster.signal });
+    first = await cluster.statuses();
+  }
+  const record: ClusterRecord = {
+    name: options.name ?? "",
+    layouts: [...new Set(first.map((status) => status.layout ?? "unknown"))].sort(),
+    timeoutScale: mustHave(readClientConfig(at(layout.clients, 0).config, {}, {})).client.timeoutScale ?? 1,
+    elections: 0,
+    handOvers: 0,
+  };
+  options.journal?.clusters.push(record);
+  cleaning.defer(async () => {
+    if (options.journal === undefined || cluster.signal.aborted) return;
+    const all = [...first, ...(await cluster.statuses().catch(() => []))];
+    record.elections = endedTerms(all, "failed") - endedTerms(first, "failed");
+    record.handOvers = endedTerms(all, "planned") - endedTerms(first, "planned");
+  });
+  const kept = cleaning.move();
+  const stop = (): Promise<void> => kept.disposeAsync();
+  return { ...cluster, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
+}
+
+type Connections = { readonly nodes: number; readonly clients: number; readonly hasRelays?: boolean };
+
+/** Node.js itself has about so many files open. */
+const ownFiles = 32;
+
+/** The files that the benchmark's process opens. Each client connects to each node, and a relay has both ends of a connection. */
+export function openFilesOf({ nodes, clients, hasRelays }: Connections): number {
+  return ownFiles + nodes * (clients + 2) + (hasRelays ? 2 * nodes * (clients + nodes) : 0);
+}
+
+export function requireOpenFiles(connections: Connections): void {
+  const purpose = `connecting ${connections.clients} clients to a cluster of ${connections.nodes}`;
+  const flaw = flawOfOpenFiles(purpose, openFilesOf(connections));
+  if (flaw !== undefined) throw new Error(`${flaw}, or use fewer --keys`);
 }
 
 /** Starts a cluster with a client for each key of the workload, and prepares its ledger. */
 export async function startLoadedCluster(
   options: Omit<BenchClusterOptions, "clients" | "engine" | "signal" | "set">,
   workload: Workload,
-  { engine, signal, random, set }: Pick<Session, "set" | "engine" | "signal" | "random">,
+  {
+    engine,
+    signal,
+    random,
+    set,
+    journal,
+  }: Pick<Session, "set" | "engine" | "signal" | "random"> & Pick<BenchClusterOptions, "journal">,
 ): Promise<BenchCluster & Target> {
   await using cleaning = new AsyncDisposableStack();
   const cluster = cleaning.use(
@@ -117,6 +169,7 @@ export async function startLoadedCluster(
       engine,
       signal,
       set,
+      journal,
     }),
   );
   const senders = await cluster.senders(workload.keys);
@@ -130,7 +183,14 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
   const application = options.application === undefined ? {} : { application: options.application };
   if (checkout === ownRoot) {
     const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
+    const given = options.set.findLast((setting) => setting.startsWith("consensus.timeoutScale="));
+    // The clients need the scale that the user sets for the nodes.
+    const timeoutScale = given === undefined ? undefined : Number(given.split("=")[1]);
+    const sharing = sharingOf({ nodes, timeoutScale, ...where });
+    if (sharing !== undefined)
+      process.stderr.write(`${sharingText({ ...sharing, layout: options.layout ?? sharing.layout })}\n`);
     return initCluster({
+      timeoutScale,
       dir,
       nodes,
       clients,
@@ -200,7 +260,10 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
   const stop = async (): Promise<void> => {
     await Promise.all(senders.map(({ client }) => client.close()));
     await Promise.all(nodes.map((_, id) => end(id, "SIGTERM")));
-    rmSync(layout.dir, { recursive: true, force: true });
+    for (const { name, machine } of [...nodes, { name: "gateway", machine: here }]) {
+      const text = await machine.log(name).catch(() => undefined);
+      if (text !== undefined) options.journal?.logs.push({ name: labelled(options.name ?? "", name), text });
+    }
   };
   for (const id of nodes.keys()) start(id);
   return {
@@ -213,6 +276,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
     statuses,
     cpuMs: async () =>
       (await Promise.all(alive().map(({ name, machine }) => machine.cpuMs(name)))).reduce((sum, ms) => sum + ms, 0),
+    readings: () => Promise.all(alive().map(({ name, machine }) => machine.reading(name))),
     leader: () => untilLed(statuses, signal),
     kill: (node, by) => {
       void end(node, by);
@@ -275,13 +339,16 @@ export async function connectSenders(
   { checkout, openMax }: { readonly checkout?: string | undefined; readonly openMax?: number | undefined },
 ): Promise<Sender[]> {
   const file = pathToFileURL(moduleFile("client/client", checkout));
-  const { connect }: typeof import("../../client/client.ts") = await import(file.href);
+  const { connect, scaledLimits }: typeof import("../../client/client.ts") = await import(file.href);
   const { genesis } = mustHave(readGenesisFile(layout.genesis));
-  const limits = openMax === undefined ? {} : { requestsMax: openMax };
   return Promise.all(
     layout.clients.slice(0, count).map(async ({ config }) => {
       const { client, nodes: urls } = mustHave(readClientConfig(config, {}, {}));
       const { publicKey, secretSeed } = mustHave(readKeyFile(client.key, client.passphraseCommand));
+      const limits = {
+        ...(client.timeoutScale && scaledLimits(client.timeoutScale)),
+        ...(openMax !== undefined && { requestsMax: openMax }),
+      };
       return {
         client: await connect({ genesis, client: client.id, secretSeed, urls, limits }),
         owner: ownerOf(publicKey),

@@ -7,8 +7,8 @@ import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
+import { commandBatch } from "../parts/signed-commands.ts";
 import { answerJob } from "./measuring-process.ts";
-import { commandBatch } from "./signed-commands.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
 export type CoresJob =

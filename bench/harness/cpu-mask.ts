@@ -5,6 +5,7 @@ import type { Checked } from "../../wire/types.ts";
 
 /** The processors that this process may use, with second hardware threads last; or the reason why they are unknown or cannot be chosen. */
 export function usableProcessors(): Checked<readonly number[]> {
+  if (process.platform !== "linux") return { ok: false, reason: "only Linux confines a process to some processors" };
   const probe = spawnSync("taskset", ["--version"], { stdio: "ignore" });
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {

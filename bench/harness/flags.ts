@@ -10,7 +10,7 @@ type Parsed<Value> = {
 };
 type Optional = { readonly optional: true };
 
-export const nodesMax = 32;
+export const nodesMax = 64;
 export const commandsMax = 1_000_000;
 
 /** Parses a list of distinct whole numbers in [min, max], such as `4,7,10`. */
@@ -99,6 +99,10 @@ export type Via = (typeof viaNames)[number];
 /** In the names of the loads of `juno bench peers` that have a fixed rate. */
 export const steadyMark = "steady";
 
+/** What `juno bench recovery` does to the leader. */
+export const faultNames = ["kill", "freeze", "slow"] as const;
+export type Fault = (typeof faultNames)[number];
+
 export const coresPartNames = ["validator", "cluster", "pool", "threads"] as const;
 export type CoresPart = (typeof coresPartNames)[number];
 
@@ -107,6 +111,7 @@ export const ratioGroupNames = [
   "keys",
   "batching",
   "overheads",
+  "messages",
   "size",
   "clients",
   "library",
@@ -126,20 +131,20 @@ export const partNames = [
   "peers",
   "check",
   "against",
-  "hosts",
-  "cores",
   "throughput",
-  "latency",
+  "cores",
   "flood",
+  "latency",
   "recovery",
-  "history",
   "hopper",
   "micro",
+  "hosts",
+  "history",
   "gas",
   "scaling",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The pages describe only this version. The predictions of `scaling` are too uncertain for them; `check` and `gas` are for developers. */
+/** The pages describe only this version. `throughput` covers `scaling`; `check` and `gas` are for developers. */
 export const publishedParts: readonly PartName[] = partNames.filter(
   (name) => !["scaling", "against", "check", "gas"].includes(name),
 );
@@ -228,7 +233,11 @@ export type ExtentFlags = {
 export const extentFlags: Readonly<Record<keyof ExtentFlags, Parsed<number> & Optional>> = {
   seconds: secondsFlag("Seconds of each flood (10)"),
   commands: commandsFlag("instead of a time"),
-  warmUp: countFlag("Seconds of load before the measurement (as --seconds, at most 10)", 0, 3600),
+  warmUp: countFlag(
+    "Seconds of load before the measurement (until the cost of a command is steady, at most 120)",
+    0,
+    3600,
+  ),
 };
 
 type List = Parsed<readonly number[]> & Optional;
@@ -239,12 +248,13 @@ export type SweepFlags = {
   readonly payload?: readonly number[];
   readonly open?: readonly number[];
   readonly batch?: readonly number[];
+  readonly delay?: readonly number[];
   readonly threads?: number;
   readonly hosts?: string;
   readonly audit?: boolean;
 };
 
-export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload", List>> & {
+export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay", List>> & {
   readonly threads: typeof threadsFlag;
   readonly hosts: Parsed<string> & Optional;
   readonly audit: Omit<Toggle, "default"> & Optional;
@@ -252,6 +262,7 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload", List>> & 
   nodes: listFlag("Sizes of clusters (4)", 1, nodesMax),
   down: listFlag("Followers that are stopped (0)", 0, nodesMax),
   payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
+  delay: listFlag("Milliseconds by which relays delay every connection, one way (0)", 0, 1000),
   threads: threadsFlag,
   hosts: {
     kind: "parsed",

@@ -2,10 +2,11 @@
 
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
+import { scaledLimits } from "../../client/client.ts";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
 import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
-import { at, type Driver, demoPayload, requireOk } from "./workloads.ts";
+import { at, type Driver, demoPayload, requireOk, type Workload } from "./workloads.ts";
 
 export type Flood = Extent & {
   readonly batched: boolean;
@@ -23,31 +24,73 @@ export type Tally = LoadFigures & {
   /** At a steady rate: the delays of the generator's own sending. */
   readonly late: LatencyHistogram;
   readonly unanswered: number;
-  /** The part of the time in which the busiest generator was not waiting for answers, from 0 to 1. */
+  /** The part of a core that the busiest generator's thread has used, from 0 to 1. */
   readonly busy: number;
+  /** Those of one generator's `commands` that were queries of a mixed load. */
+  readonly queries?: number;
 };
 
 export type Progress = (done: number) => void;
 
 /** Sends part `place` of `places` equal parts of an offer. Rejects if a command is refused, or none is answered for `silenceMs`. */
-export type LoadGenerator = (offer: Offer, share: Share, onProgress?: Progress) => Promise<Tally>;
+export type LoadGenerator = {
+  (offer: Offer, share: Share, onProgress?: Progress): Promise<Tally>;
+  /** Does the work for these floods that does not belong in their measurement. */
+  readonly prepare?: (floods: readonly Flood[]) => Promise<void>;
+};
 export type Share = { readonly place: number; readonly places: number };
 
 /** Messages in flight in a flood, or one for each key if there are more keys. */
-const openMin = 256;
+export const openMin = 256;
 /** With `openMin` messages, half of what one client may have in flight. */
-const batchCommands = 16;
+export const batchCommands = 16;
 export const drainSeconds = 10;
 /** The answered rate ignores the first quarter of the time: the first answers arrive one latency late. */
 const settledPart = 0.25;
 
 export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator {
+  let turn = 0;
+  const byKeysInTurn: Driver = { ...driver, send: (_, count) => driver.send(turn++, count) };
   return async (offer, share, onProgress) => {
-    const before = performance.eventLoopUtilization();
-    const busy = (): number => performance.eventLoopUtilization(before).utilization;
-    if ("rate" in offer) return sendSteadily(driver, offer, share, signal, busy);
-    return { ...(await flood(driver, offer, share, signal, onProgress)), late: {}, unanswered: 0, busy: busy() };
+    const startedAt = performance.now();
+    const beforeMs = threadCpuMs();
+    const queriesBefore = driver.queries?.() ?? 0;
+    const busy = (): number => (threadCpuMs() - beforeMs) / (performance.now() - startedAt);
+    const queries = (): number => (driver.queries?.() ?? 0) - queriesBefore;
+    if ("rate" in offer)
+      return { ...(await sendSteadily(byKeysInTurn, offer, share, signal)), busy: busy(), queries: queries() };
+    // Each message in flight keeps its key, unless some keys would then never send.
+    const hasIdleKeys = (offer.open ?? Infinity) < driver.workload.keys;
+    const figures = await flood(hasIdleKeys ? byKeysInTurn : driver, offer, share, signal, onProgress);
+    return { ...figures, late: {}, unanswered: 0, busy: busy(), queries: queries() };
   };
+}
+
+/** Processor time of the calling thread. Unlike the event loop's utilization, it leaves out the wait for a core. */
+export function threadCpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+}
+
+/** A rate saturates the cluster when less than this part of it is answered while it is offered ... */
+export const answeredPartMin = 0.95;
+/** ... or when one in a hundred waits longer. */
+export const p99MsMax = 1000;
+
+export function isSaturated({ commandsPerSecond, p99Ms, unanswered }: Omit<Tally, "busy">, rate: number): boolean {
+  return commandsPerSecond < answeredPartMin * rate || p99Ms > p99MsMax || unanswered > 0;
+}
+
+/** Whether the flood is sent by `floodAsPrompt`. */
+export function isPromptFlood({ name, keys }: Workload, { open, batch }: Pick<Flood, "open" | "batch">): boolean {
+  return name === "demo" && keys === 1 && (open ?? batch) === undefined;
+}
+
+/** For the run file. */
+export function commandsInFlight(workload: Workload, offer: Flood): number {
+  if (isPromptFlood(workload, offer)) return scaledLimits().requestsMax;
+  const { open = Math.max(openMin, workload.keys), batch = batchCommands } = offer;
+  return open * (offer.batched ? batch : 1);
 }
 
 /** A whole part of `total`; the parts of all places add up to it. */
@@ -77,9 +120,8 @@ function flood(
   signal: AbortSignal,
   onProgress?: Progress,
 ): Promise<LoadFigures> {
-  const { name, keys } = driver.workload;
-  if (name === "demo" && keys === 1 && (offer.open ?? offer.batch) === undefined)
-    return floodAsPrompt(driver, offer, signal, onProgress);
+  const { keys } = driver.workload;
+  if (isPromptFlood(driver.workload, offer)) return floodAsPrompt(driver, offer, signal, onProgress);
   const { open = Math.max(openMin, keys), batch = batchCommands, count = Infinity, seconds } = offer;
   const load = { open: partOf(open, share), perMessage: offer.batched ? batch : 1 };
   const extent = { count: partOf(count, { ...share, places: Math.min(share.places, open) }), seconds };
@@ -133,23 +175,18 @@ async function sendSteadily(
   { rate, seconds }: Steady,
   share: Share,
   signal: AbortSignal,
-  busySoFar: () => number,
-): Promise<Tally> {
+): Promise<Omit<Tally, "busy">> {
   const steady = { rate: partOf(Math.round(rate * seconds), share) / seconds, seconds };
   // Generators take turns, or their commands would arrive in bursts.
   if (share.place > 0) await sleep(dueAt(rate, share.place));
   const sent: Promise<void>[] = [];
   const send: Driver["send"] = (key, count) => at(sent, sent.push(driver.send(key, count)) - 1);
-  let busy = 0;
-  const onProgress = (): void => {
-    busy = busySoFar();
-  };
-  const loop = await runOpenLoop({ send }, { ...steady, drainSeconds, signal, onProgress });
+  const loop = await runOpenLoop({ send }, { ...steady, drainSeconds, signal });
   if (loop.refused > 0) throw new Error(`${loop.refused} commands failed, the first with ${loop.firstError}`);
   // Unanswered commands would delay the next measurement.
   if (loop.unanswered.length > 0)
     await keepOpen({ open: 1, perMessage: 1 }, sent.reverse().length, async () => sent.pop(), signal);
-  return { ...tallyOf(loop, seconds), busy };
+  return tallyOf(loop, seconds);
 }
 
 /** Unanswered commands count with the time they waited until the end. */
@@ -166,6 +203,7 @@ export function tallyOf(
   const settled = answers.filter(
     ({ answeredMs }) => answeredMs > seconds * 1000 * ignoredPart && answeredMs <= seconds * 1000,
   );
-  const rate = settled.length / (seconds * (1 - ignoredPart));
+  // A backlog from the ignored part may drain later, but no cluster sustains more than it is offered.
+  const rate = Math.min(sent / seconds, settled.length / (seconds * (1 - ignoredPart)));
   return { ...loadFiguresOf(answers.length + unanswered.length, rate, latencies), late, unanswered: unanswered.length };
 }

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { findPackageJSON } from "node:module";
-import { extname, join } from "node:path";
+import { basename, dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The folder that holds `bench/`, `cli/` and `hopper/`. */
@@ -33,4 +33,18 @@ export function isInstalled(name: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** The command that installs packages where the copy of Juno in `root` finds them, when it is typed in `here`. */
+export function installCommand(
+  names: readonly string[],
+  root: string = packageRoot,
+  here: string = process.cwd(),
+): string {
+  const project = basename(dirname(root)) === "node_modules" ? resolve(root, "../..") : resolve(root);
+  const command = `npm install ${names.join(" ")}`;
+  // Global packages are in PREFIX/lib/node_modules, and find each other there.
+  if (basename(project) === "lib" && !existsSync(join(project, "package.json")))
+    return `${command} --global --prefix "${dirname(project)}"`;
+  return project === here ? command : `${command} --prefix "${project}"`;
 }

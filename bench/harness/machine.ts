@@ -1,7 +1,9 @@
 /** The node processes of a benchmark on one machine. Arguments and results are plain data, so that the launcher can call them over SSH. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
+import { cpus } from "node:os";
 import { join } from "node:path";
 import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
@@ -12,7 +14,7 @@ import type { CommittedCommand } from "../../ledger/audit/audit.ts";
 import { auditFilesInSteps } from "../../ledger/audit/audit-files.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { junoEntry } from "./installation.ts";
-import { processUs, threadsObstacle } from "./thread-times.ts";
+import { namedThreadsMs, processUs, threadsObstacle } from "./thread-times.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
 type Start = {
@@ -23,17 +25,30 @@ type Start = {
   readonly checkout: string | undefined;
 };
 
+/** The running totals of a node, and of all cores of its machine. */
+export type NodeReading = {
+  readonly status: NodeStatus;
+  readonly threadsMs: Readonly<Record<string, number>>;
+  readonly coresBusyMs: number;
+  readonly coresIdleMs: number;
+};
+
 /** Each function takes a node's name. */
 export type Machine = {
   /** Starts a node, and resolves with the reason when it has ended. */
   readonly run: (name: string, start: Start) => Promise<string>;
   readonly status: (name: string) => Promise<NodeStatus>;
   readonly cpuMs: (name: string) => Promise<number>;
+  readonly reading: (name: string) => Promise<NodeReading>;
+  /** The messages that it has logged. */
+  readonly log: (name: string) => Promise<string>;
   /** Signals at once, and waits for the end. */
   readonly stop: (name: string, by: "SIGKILL" | "SIGTERM") => Promise<void>;
   /** Audits a stopped node's log, and counts the clients' commands after a log index. */
   readonly audit: (name: string, after: number) => Promise<number>;
 };
+
+export const canSuspend: boolean = process.platform !== "win32";
 
 /** A node that takes longer to stop is killed. */
 const stopMs = 10_000;
@@ -62,6 +77,8 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       return `${name} ended by itself (${by ?? code}): ${readFileSync(log, "utf8").trimEnd().split("\n").at(-1)}`;
     },
     status,
+    reading: async (name) => readingOf(await status(name)),
+    log: async (name) => readFileSync(join(dir, `${name}.log`), "utf8"),
     audit: (name, after) => countAudited(dir, name, after, signal),
     // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
     cpuMs: async (name) =>
@@ -70,6 +87,18 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       const child = children.get(name);
       if (child !== undefined) await endChild(child, by);
     },
+  };
+}
+
+function readingOf(status: NodeStatus): NodeReading {
+  const cores = cpus().map(({ times }) => times);
+  const reported = Object.entries(status.threads ?? {}).map(([name, seconds]) => [name, 1000 * seconds]);
+  const counted = threadsObstacle() === undefined ? namedThreadsMs(status.pid) : {};
+  return {
+    status,
+    threadsMs: Object.keys(counted).length > 0 ? counted : Object.fromEntries(reported),
+    coresBusyMs: cores.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0),
+    coresIdleMs: cores.reduce((sum, { idle }) => sum + idle, 0),
   };
 }
 
@@ -117,6 +146,8 @@ export async function endChild(child: ChildProcess, by: NodeJS.Signals = "SIGTER
   if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
   const ended = once(child, "exit");
   child.kill(by);
+  // It may be suspended.
+  if (canSuspend) child.kill("SIGCONT");
   const late = setTimeout(() => child.kill("SIGKILL"), stopMs);
   await ended;
   clearTimeout(late);

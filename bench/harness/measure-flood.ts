@@ -1,9 +1,11 @@
 /** Floods a cluster and measures rate, latency, and the nodes' processor time. */
+
 import type { Settings } from "../report/run-file.ts";
 import { type Row, summarize } from "../report/series.ts";
 import type { ExtentFlags } from "./flags.ts";
 import { generatorOf, type LoadGenerator, mergeTallies, type Offer, type Progress, type Tally } from "./generator.ts";
 import type { Extent, Load } from "./keep-open.ts";
+import type { WarmUp } from "./warm-up.ts";
 import type { Driver } from "./workloads.ts";
 
 /** A cluster under a workload. */
@@ -39,29 +41,29 @@ export async function measureFlood(
 /** Shorter floods vary by a factor of two. */
 export const floodSeconds = 10;
 
-export type Extents = { readonly measured: Extent; readonly warmUp: Extent; readonly settings: Settings };
+export type Extents = { readonly measured: Extent; readonly warmUp: WarmUp; readonly settings: Settings };
 
 /** Floods run for a time, unless the flags give a number of commands. */
 export function extentsOf(flags: ExtentFlags & { readonly quick: boolean }): Extents {
   const { commands: count, seconds = count === undefined ? (flags.quick ? 1 : floodSeconds) : undefined } = flags;
+  const measured = { count, seconds };
+  const settings = { ...(count && { commands: count }), ...(seconds && { seconds }) };
+  if (flags.warmUp === undefined && !flags.quick)
+    return { measured, warmUp: "steady", settings: { ...settings, warmUpSecondsMax } };
   const warmUpSeconds = flags.warmUp ?? (seconds && Math.min(seconds, floodSeconds));
-  const warmUp = Math.min(2 * (count ?? 0), warmUpCommands / 4);
-  return {
-    measured: { count, seconds },
-    warmUp: warmUpSeconds === undefined ? { count: warmUp } : { seconds: warmUpSeconds },
-    settings: {
-      ...(count && { commands: count }),
-      ...(seconds && { seconds }),
-      ...(warmUpSeconds === undefined ? { warmUp } : { warmUpSeconds }),
-    },
-  };
+  if (warmUpSeconds !== undefined)
+    return { measured, warmUp: { seconds: warmUpSeconds }, settings: { ...settings, warmUpSeconds } };
+  const warmUp = Math.min(2 * (count ?? 0), quickWarmUpCommandsMax);
+  return { measured, warmUp: { count: warmUp }, settings: { ...settings, warmUp } };
 }
 
+const quickWarmUpCommandsMax = 10_000;
+
 export const busyMetric = "load generator busy";
-/** A generator that waits for less than a tenth of the time cannot send much more. */
+/** A generator that uses nine tenths of a core cannot send much more. */
 export const busyPercentMax = 90;
 
-/** Names the measurements among these rows in which a generator had no time to spare. */
+/** Names the measurements among these rows in which a generator had no time to spare; for clusters that cannot be observed. */
 export function generatorNotes(rows: readonly Row[]): string[] {
   const limited = summarize(rows).filter(({ metric, median }) => metric === busyMetric && median > busyPercentMax);
   if (limited.length === 0) return [];
@@ -74,14 +76,9 @@ export function generatorNotes(rows: readonly Row[]): string[] {
 }
 
 /** Commands until V8 has compiled a node's hot paths. */
-export const warmUpCommands = 40_000;
-
-/** Sends `count` commands of both kinds of flood, most of them in batches, which take less time. */
-export async function warmUp(target: Target, count: number): Promise<void> {
-  const singles = Math.ceil(count / 4);
-  await measureFlood(target, { batched: true, count: count - singles });
-  await measureFlood(target, { batched: false, count: singles });
-}
+export const warmUpCommands = 50_000;
+/** Enough for these commands at some 500 a second. */
+export const warmUpSecondsMax = 120;
 
 /** Sends each command after the answer to the one before: the latency of a single client. Processor time includes heartbeats. */
 export function measureOneByOne(target: Target, count: number, onProgress?: Progress): Promise<FloodFigures> {

@@ -1,6 +1,8 @@
 /** Measures a cluster by its clients alone: floods of both kinds, and commands one at a time. */
+
 import type { Row } from "../report/series.ts";
-import { busyMetric, measureFlood, measureOneByOne, type Target } from "./measure-flood.ts";
+import type { Flood, Tally } from "./generator.ts";
+import { busyMetric, measureFlood, type Target } from "./measure-flood.ts";
 import type { Session } from "./session.ts";
 import type { Driver, Workload } from "./workloads.ts";
 
@@ -27,29 +29,51 @@ export function commandsSent(
   return keys + warmUp + runs * (2 * commands + batch - 1 + alone);
 }
 
+export function outsideFloods({
+  commands: count,
+  seconds,
+  open,
+  batch,
+  alone,
+}: OutsideSizes): Record<(typeof kinds)[number], Flood> {
+  const flood = { open, batch, count, seconds };
+  return {
+    batches: { ...flood, batched: true },
+    singles: { ...flood, batched: false },
+    "one at a time": { batched: false, open: 1, count: alone },
+  };
+}
+
 /** Rows whose series is the workload, and whose x is the kind of sending. */
+export function outsideRows(
+  { commandsPerSecond, p50Ms, p99Ms, busy }: Tally,
+  { name }: Workload,
+  x: string,
+  run: number,
+): Row[] {
+  const same = { series: name, xName: "sending", x, run };
+  return [
+    { ...same, metric: "rate", unit: "commands/s", value: commandsPerSecond },
+    { ...same, metric: "latency p50", unit: "ms", value: p50Ms },
+    { ...same, metric: "latency p99", unit: "ms", value: p99Ms },
+    { ...same, metric: busyMetric, unit: "%", value: 100 * busy },
+  ];
+}
+
 export async function measureFromOutside(
   driver: Driver,
-  { commands, seconds, open, batch, alone, runs, warmUp, warmUpSeconds }: OutsideSizes,
+  sizes: OutsideSizes,
   { random, signal }: Pick<Session, "random" | "signal">,
   onRun: (run: number) => void = () => undefined,
   rows: Row[] = [],
 ): Promise<Row[]> {
+  const { open, runs, warmUp, warmUpSeconds } = sizes;
   const target: Target = { driver, signal, cpuMs: async () => 0 };
   if (warmUp || warmUpSeconds)
     await measureFlood(target, { batched: false, open, count: warmUp, seconds: warmUpSeconds });
   for (let run = 1; run <= runs; run++) {
     for (const x of random.shuffled(kinds)) {
-      const { commandsPerSecond, p50Ms, p99Ms, busy } = await (x === "one at a time"
-        ? measureOneByOne(target, alone)
-        : measureFlood(target, { batched: x === "batches", open, batch, count: commands, seconds }));
-      const same = { series: driver.workload.name, xName: "sending", x, run };
-      rows.push(
-        { ...same, metric: "rate", unit: "commands/s", value: commandsPerSecond },
-        { ...same, metric: "latency p50", unit: "ms", value: p50Ms },
-        { ...same, metric: "latency p99", unit: "ms", value: p99Ms },
-        { ...same, metric: busyMetric, unit: "%", value: 100 * busy },
-      );
+      rows.push(...outsideRows(await measureFlood(target, outsideFloods(sizes)[x]), driver.workload, x, run));
     }
     onRun(run);
   }

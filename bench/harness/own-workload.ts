@@ -1,4 +1,5 @@
 /** Runs a workload that is a module with `next` and an optional `setup` (docs/benchmarking.md). Every error names its file. */
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -24,7 +25,10 @@ export type Turn = Shared & {
   readonly data: unknown;
 };
 
-type Command = string | Uint8Array | ContractCall;
+/** As for `query` of the library. */
+export type Query = { readonly module: string; readonly query: string | Uint8Array };
+
+type Command = string | Uint8Array | ContractCall | Query;
 
 type WorkloadModule = {
   readonly setup?: (given: SetUp) => unknown;
@@ -44,7 +48,7 @@ export function loadWorkload({ name, file = "" }: Workload): Promise<WorkloadMod
 export async function setUpOwn(client: JunoClient, owners: readonly string[], workload: Workload): Promise<unknown> {
   const { setup } = await loadWorkload(workload);
   const ledger = ledgerOf(client);
-  const publish = async (module: string): Promise<void> => {
+  const publishNow = async (module: string): Promise<void> => {
     const file = /^std\/\w+$/.test(module)
       ? resolve(ownRoot, "hopper", `${module}.hop`)
       : resolve(dirname(workload.file ?? ""), module);
@@ -55,18 +59,28 @@ export async function setUpOwn(client: JunoClient, owners: readonly string[], wo
     if (!(await ledger.query(path, "0")).ok)
       await ledger.send(encodeContractCommand({ kind: "publish", path, source }));
   };
-  return naming(`${workload.name}: setup`, workload.file, async () =>
-    JSON.parse(JSON.stringify((await setup?.({ ...sharedOf(workload, owners), ledger, publish })) ?? null)),
-  );
+  // Modules are published in order, and before the load begins, even if `setup` does not wait for them.
+  let published: Promise<void> = Promise.resolve();
+  const publish = (module: string): Promise<void> => {
+    const result = published.then(() => publishNow(module));
+    published = result.catch(() => undefined);
+    // A new promise, so that the session reports a failure that `setup` does not handle.
+    return result.then();
+  };
+  return naming(`${workload.name}: setup`, workload.file, async () => {
+    const data = await setup?.({ ...sharedOf(workload, owners), ledger, publish });
+    await published;
+    return JSON.parse(JSON.stringify(data ?? null));
+  });
 }
 
-/** Returns a function that gives the bytes of a key's next command. */
+/** Returns a function that gives the bytes of a key's next command, or its next query. */
 export async function ownCommands(
   client: JunoClient,
   workload: Workload,
   { owners, data }: Prepared,
   random: Random,
-): Promise<(key: number) => Promise<Uint8Array>> {
+): Promise<(key: number) => Promise<Uint8Array | Query>> {
   const { next } = await loadWorkload(workload);
   const known = createKnownModules((path) => publishedModules(client, { path }));
   const [shared, members] = [sharedOf(workload, owners), client.members()];
@@ -77,12 +91,27 @@ export async function ownCommands(
       numbers[key] = number + 1;
       const command = await next({ ...shared, key, number, random: random.below, data });
       if (typeof command === "string" || command instanceof Uint8Array) return encodePayload(command);
+      if (isQuery(command)) return command;
       if (typeof command?.module !== "string" || typeof command.command !== "string")
-        throw new Error(`must return a text, bytes or { module, command, args }, but returned ${inspect(command)}`);
+        throw new Error(
+          `must return a text, bytes, { module, command, args } or { module, query }, but returned ${inspect(command)}`,
+        );
       const call = await resolveCall(known, toJson(command), members);
       if (!call.ok) throw new Error(call.reason);
       return encodeContractCommand(call.value);
     });
+}
+
+function isQuery(request: unknown): request is Query {
+  const { module, query, command } = Object(request);
+  return (
+    typeof module === "string" && command === undefined && (typeof query === "string" || query instanceof Uint8Array)
+  );
+}
+
+/** The error of an import does not say where the syntax is wrong, but Node's own check does. */
+function lineOfSyntaxError(file: string): string | undefined {
+  return /^.*:(\d+)\n/.exec(spawnSync(process.execPath, ["--check", file], { encoding: "utf8" }).stderr)?.[1];
 }
 
 function sharedOf({ accounts, payload }: Workload, owners: readonly string[]): Shared {
@@ -94,7 +123,9 @@ async function naming<Result>(place: string, file: string | undefined, work: () 
     return await work();
   } catch (error) {
     if (!(error instanceof Error)) throw new Error(`${place}: ${typeof error === "string" ? error : inspect(error)}`);
-    const line = error.stack?.split(`${pathToFileURL(file ?? "")}:`)[1]?.match(/^\d+/)?.[0];
+    const thrownAt = error.stack?.split(`${pathToFileURL(file ?? "")}:`)[1]?.match(/^\d+/)?.[0];
+    const line =
+      thrownAt ?? (error instanceof SyntaxError && file?.endsWith("js") ? lineOfSyntaxError(file) : undefined);
     throw new Error(`${place}: ${error.message}${line === undefined ? "" : ` (line ${line})`}`);
   }
 }

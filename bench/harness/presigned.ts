@@ -1,5 +1,5 @@
 /** Feeds one validator with batches that were signed beforehand, and checks no answer's signature, so that the client costs almost nothing. */
-import { performance } from "node:perf_hooks";
+
 import { createIdentity } from "../../client/core/identity.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { readClientConfig } from "../../config/client-config.ts";
@@ -12,7 +12,8 @@ import { open } from "../../wire/envelope.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
 import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import { type BenchCluster, mustHave } from "./bench-cluster.ts";
-import type { LoadGenerator } from "./generator.ts";
+import type { Flood, LoadGenerator } from "./generator.ts";
+import { threadCpuMs } from "./generator.ts";
 import { keepOpen, loadFiguresOf } from "./keep-open.ts";
 import type { Target } from "./measure-flood.ts";
 import { unlessAborted } from "./unless-aborted.ts";
@@ -38,25 +39,32 @@ export async function presignedGenerator(
     signers.push(await unlessAborted(signerOf(cluster, key, cleaning), cluster.signal));
   const stock: Ready[] = [];
   let [signed, bestRate] = [0, 500];
-  return async (offer) => {
+  const signUpTo = async (wanted: number): Promise<void> => {
+    while (stock.length * load.perMessage < Math.min(wanted, stockCommandsMax)) {
+      stock.push(await at(signers, signed++)());
+      await yieldToSignals(cluster.signal);
+    }
+  };
+  const neededFor = (count = Infinity, seconds = Infinity): number => Math.min(count, 1.2 * bestRate * seconds);
+  const prepare = (floods: readonly Flood[]): Promise<void> =>
+    signUpTo(floods.reduce((sum, { count, seconds }) => sum + neededFor(count, seconds), 0));
+  const generate: LoadGenerator = async (offer) => {
     const { count = Infinity, seconds = Infinity } = { count: undefined, ...offer };
     let [commands, spent, busy] = [0, 0, 0];
     while (commands < count && spent < seconds) {
-      const wanted = Math.min(count - commands, 1.2 * bestRate * seconds, stockCommandsMax);
-      while (stock.length * load.perMessage < wanted) {
-        stock.push(await at(signers, signed++)());
-        await yieldToSignals(cluster.signal);
-      }
-      const before = performance.eventLoopUtilization();
+      const wanted = Math.min(neededFor(count - commands, seconds), stockCommandsMax);
+      await signUpTo(wanted);
+      const before = threadCpuMs();
       const extent = { count: wanted, seconds: Math.max(0.1, seconds - spent) };
       const part = await keepOpen(load, extent, () => at(stock.splice(0, 1), 0)(), cluster.signal);
-      busy += performance.eventLoopUtilization(before).active / 1000;
+      busy += (threadCpuMs() - before) / 1000;
       commands += part.commands;
       spent += part.commands && part.commands / part.commandsPerSecond;
       bestRate = Math.max(bestRate, part.commandsPerSecond);
     }
     return { ...loadFiguresOf(commands, commands / spent, {}), late: {}, unanswered: 0, busy: busy / spent };
   };
+  return Object.assign(generate, { prepare });
 }
 
 /** Replaces a client by a bare connection; returns the function that signs its next batch. */

@@ -1,7 +1,8 @@
 /** Runs one benchmark: reads the setup, shows progress, writes files and pictures, and cleans up after Ctrl-C. */
 
-import { existsSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { createProgress, type Progress } from "../../cli/progress.ts";
@@ -10,15 +11,18 @@ import { nodeDefaults } from "../../config/node-config.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
 import type { RemoteHosts } from "../remote/remote-hosts.ts";
 import type { Picture } from "../report/charts.ts";
-import { writeFiguresPage } from "../report/figures-page.ts";
 import { type Headline, renderResult } from "../report/result-table.ts";
-import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
+import { type Measured, type RunFile, runFileOf, type Settings } from "../report/run-file.ts";
+import { type Destination, drawingAdvice, folderForIncomplete, saveRun, writeLogs } from "../report/save-run.ts";
 import type { Row } from "../report/series.ts";
-import { publishedFolder, publishedPictures, writePages } from "../report/write-pages.ts";
-import { isCheckout, isInstalled, ownRoot } from "./installation.ts";
+import { writePages } from "../report/write-pages.ts";
+import { durationText, usualMinutes } from "./durations.ts";
+import { isCheckout, ownRoot } from "./installation.ts";
+import { createJournal, type Journal } from "./journal.ts";
 import { type NodeSettings, readNodeSettings, settingTexts } from "./node-settings.ts";
 import { createRandom, type Random } from "./random.ts";
 import { readSetup } from "./setup.ts";
+import { readStorage } from "./storage.ts";
 
 /** Flags of every benchmark. */
 export type CommonFlags = {
@@ -42,6 +46,11 @@ export type Session = {
   readonly endBar: () => void;
   /** A list for measured rows. If the benchmark is interrupted, the rows in it are still printed and written. */
   readonly keptRows: (kind?: "rows" | "samples") => Row[];
+  /** Announces the estimated duration. An incomplete run is saved with these settings. */
+  readonly plan: (settings: Settings, seconds: number) => void;
+  /** Writes and draws the kept rows as an incomplete run, unless the run has only just begun. */
+  readonly saveSoFar: () => Promise<void>;
+  readonly journal: Journal;
   readonly random: Random;
   /** The engine of all nodes. */
   readonly engine: EngineName;
@@ -67,55 +76,118 @@ export type Benchmark<Flags extends CommonFlags> = {
   readonly pictures: (file: RunFile) => readonly Picture[];
 };
 
-/** Measures, prints, writes and draws; sets the exit code. Returns false after an error or Ctrl-C. */
+/** Drawing takes a second or two, which a shorter run spends only once. */
+const redrawAfterMs = 30_000;
+
+/**
+ * Measures, prints, writes and draws; sets the exit code. Returns false after an error or Ctrl-C, and if the benchmark cannot run here,
+ * unless it `maySkip`.
+ */
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
-  benchmark: Benchmark<Flags>,
+  benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
   flags: Flags & { readonly hosts?: string },
 ): Promise<boolean> {
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
-    const own = { ...readSetup(session.engine, flags.seed), ...(placed !== undefined && { placed }) };
+    const own = {
+      ...readSetup(session.engine, flags.seed),
+      ...(placed === undefined ? readStorage(tmpdir()) : { placed }),
+    };
     const folder = outFolder(flags.out, name, own.startedAt);
     requireWritable(folder);
+    const advice = drawingAdvice();
+    if (advice !== undefined) session.say(advice);
     await using hosts =
       flags.hosts === undefined
         ? undefined
         : await (await import("../remote/remote-hosts.ts")).openHosts(flags.hosts, session);
     const setup = { ...own, ...hosts?.setup };
-    session.say(`${name}: ${setup.placed}; load before ${setup.load}`);
-    const kept: Record<"rows" | "samples", Row[][]> = { rows: [], samples: [] };
-    const keptRows: Session["keptRows"] = (kind = "rows") => {
+    const storage = setup.storage === undefined ? "" : `; storage ${setup.storage}, sync ${setup.syncMs} ms`;
+    session.say(`${name}: ${setup.placed}${storage}; load before ${setup.load}`);
+    const {
+      set,
+      journal: { errors, logs, ...conditions },
+    } = session;
+    const fileOf = (measured: Measured): RunFile => {
+      const settings = { ...measured.settings, ...(set.length > 0 && { set }), ...(flags.quick && { quick: true }) };
+      return runFileOf(name, setup, { ...measured, settings, errors: [...errors, ...measured.errors], conditions });
+    };
+    const destination: Destination = { folder, pictures, written: [] };
+    const { soFar, ...keeping } = keepResults(flags, session);
+    const saveSoFar = async (): Promise<void> => {
+      const file = fileOf(soFar("the run had not ended when this was written"));
+      if (file.rows.length === 0 || Date.now() - Date.parse(own.startedAt) < redrawAfterMs) return;
+      await saveRun(destination, file, logs, destination.written.length === 0 ? session.say : () => undefined);
+    };
+    const measured = await measure(flags, { ...session, ...keeping, hosts, saveSoFar }).catch((error: unknown) =>
+      soFar(session.signal.aborted ? stopReasonOf(session.signal, "interrupted") : reasonOf(error)),
+    );
+    session.endBar();
+    if (measured === undefined && benchmark.maySkip) return true;
+    const file = measured && fileOf(measured);
+    if (file === undefined || file.rows.length === 0) {
+      if (!session.signal.aborted && logs.some(({ text }) => text !== ""))
+        session.say(`The nodes' logs: ${writeLogs(folderForIncomplete(folder, name), name, logs)}`);
+      throw new Error(file?.errors.join("\n") || "nothing was measured");
+    }
+    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file, benchmark.headline));
+    await saveRun(destination, file, logs, session.say);
+    for (const page of writePages(folder)) session.say(`Updated: ${page}`);
+    if (file.errors.length === 0) return true;
+    fail(context, exitCodes.failed, `${name}: the run is incomplete: ${file.errors.join("; ")}`);
+    return false;
+  });
+}
+
+/** Collects the rows and settings from which `soFar` makes an incomplete run. */
+function keepResults(
+  flags: CommonFlags,
+  { say }: Session,
+): Pick<Session, "keptRows" | "plan"> & { readonly soFar: (reason: string) => Measured } {
+  const kept: Record<"rows" | "samples", Row[][]> = { rows: [], samples: [] };
+  let planned: Settings = {};
+  return {
+    keptRows: (kind = "rows") => {
       const rows: Row[] = [];
       kept[kind].push(rows);
       return rows;
-    };
-    const measured = await measure(flags, { ...session, hosts, keptRows }).catch((error: unknown): Measured => {
-      const rows = kept.rows.flat();
-      if (rows.length === 0) throw error;
-      const reason = session.signal.aborted ? "interrupted" : reasonOf(error);
-      return {
-        settings: { flags: givenFlags(flags) },
-        rows,
-        samples: kept.samples.flat(),
-        errors: [`${reason}; these figures were measured until then`],
-        notes: [],
-      };
-    });
-    session.endBar();
-    if (measured === undefined) return true;
-    const { set } = session;
-    const settings = { ...measured.settings, ...(set.length > 0 && { set }), ...(flags.quick && { quick: true }) };
-    const file = runFileOf(name, setup, { ...measured, settings });
-    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file, benchmark.headline));
-    session.say(`All figures: ${writeRunFile(folder, file)[0]}`);
-    await drawAll(folder, pictures, file, session.say);
-    writeFiguresPage(folder);
-    for (const page of writePages(folder)) session.say(`Updated: ${page}`);
-    if (file.errors.length === 0) return true;
-    fail(context, exitCodes.failed, `no pictures, because of errors: ${file.errors[0]}`);
-    return false;
-  });
+    },
+    plan: (settings, seconds) => {
+      planned = settings;
+      say(`Estimated duration: ${durationText(seconds)}. Ctrl-C keeps the figures measured until then.`);
+    },
+    soFar: (reason) => ({
+      settings: { ...planned, flags: givenFlags(flags) },
+      rows: kept.rows.flat(),
+      samples: kept.samples.flat(),
+      errors: [reason],
+      notes: [],
+    }),
+  };
+}
+
+/** A promise that the user's workload has not awaited was rejected. */
+class UnhandledError extends Error {}
+
+function stopReasonOf({ reason }: AbortSignal, afterCtrlC: string): string {
+  return reason instanceof UnhandledError ? reason.message : afterCtrlC;
+}
+
+/** A session that prints and saves nothing, as in a measuring process. */
+export function silentSession(signal: AbortSignal, seed: number): Omit<Session, "engine" | "set" | "settings"> {
+  const ignore = (): void => undefined;
+  return {
+    signal,
+    say: ignore,
+    bar: () => ignore,
+    endBar: ignore,
+    keptRows: () => [],
+    plan: ignore,
+    saveSoFar: async () => undefined,
+    journal: createJournal(),
+    random: createRandom(seed),
+  };
 }
 
 /** Creates nothing, since a run may end without figures. */
@@ -151,7 +223,7 @@ function nodeChoices(
 
 type Verb = Pick<Benchmark<never>, "name" | "nodes">;
 
-/** A benchmark reports its settings at its end. An incomplete run records its flags instead, as `name=value`; all else was default. */
+/** Some benchmarks report their settings only at their end, so an incomplete run records its flags too, as `name=value`; all else was default. */
 function givenFlags({ out: _, ...flags }: CommonFlags): string[] {
   return Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
 }
@@ -163,18 +235,22 @@ const logLineMs = 15_000;
 export async function openSession(
   context: Context,
   verb: Verb,
-  flags: Pick<CommonFlags, "set" | "seed" | "engine">,
+  flags: Pick<CommonFlags, "set" | "seed" | "engine"> & { readonly quick?: boolean; readonly workload?: string },
   work: (session: Session) => Promise<boolean>,
 ): Promise<boolean> {
   const { stderr, env } = context.process;
   const signals = listenToStopSignals();
+  const unhandled = new AbortController();
+  const onUnhandled = (error: unknown): void =>
+    unhandled.abort(new UnhandledError(`${basename(flags.workload ?? "")}: ${reasonOf(error)} (is an await missing?)`));
+  if (flags.workload?.includes(".")) process.on("unhandledRejection", onUnhandled);
   let progress: Progress | undefined;
   const endBar = (): void => {
     progress?.finish();
     progress = undefined;
   };
   const session: Omit<Session, "engine" | "set" | "settings"> = {
-    signal: signals.stop,
+    ...silentSession(AbortSignal.any([signals.stop, unhandled.signal]), flags.seed),
     say: (line) => {
       progress?.finish();
       stderr.write(`${line}\n`);
@@ -187,55 +263,27 @@ export async function openSession(
       return (done) => bar.update(done, total);
     },
     endBar,
-    keptRows: () => [],
-    random: createRandom(flags.seed),
   };
   try {
+    const minutes = usualMinutes[verb.name];
+    if (minutes !== undefined)
+      session.say(
+        `Estimated duration: ${flags.quick ? "a minute or two" : `${durationText(60 * minutes)} with the default sizes`}.`,
+      );
     return await work({ ...session, ...nodeChoices(verb, flags, env) });
   } catch (error) {
-    const reason = signals.stop.aborted ? "stopped; nothing was written" : reasonOf(error);
+    const reason = session.signal.aborted
+      ? stopReasonOf(session.signal, "stopped; nothing was written")
+      : reasonOf(error);
     endBar();
     fail(context, exitCodes.failed, `${verb.name}: ${reason}`);
     return false;
   } finally {
     endBar();
     signals.dispose();
+    process.off("unhandledRejection", onUnhandled);
   }
 }
-
-/** Draws a run's pictures. If the run had errors, draws none and removes those of an earlier run. */
-export async function drawAll(
-  folder: string,
-  pictures: (file: RunFile) => readonly Picture[],
-  file: RunFile,
-  say: (line: string) => void = () => undefined,
-): Promise<string[]> {
-  const wanted = pictures(file).filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
-  if (file.errors.length > 0) {
-    for (const { name } of wanted) {
-      for (const end of ["vl.json", "svg", "png"]) rmSync(join(folder, `${name}.${end}`), { force: true });
-    }
-    return [];
-  }
-  if (wanted.length === 0) return [];
-  if (!drawingPackages.every(isInstalled)) {
-    say(`For pictures as SVG and PNG: npm install ${drawingPackages.join(" ")}`);
-    say(`Then draw this run with: juno bench plot ${folder}`);
-    return wanted.map(({ name, spec }) => {
-      const path = join(folder, `${name}.vl.json`);
-      writeFileSync(path, `${JSON.stringify(spec)}\n`);
-      return path;
-    });
-  }
-  const { drawPicture } = await import("../report/draw-picture.ts");
-  const written: string[] = [];
-  for (const picture of wanted) written.push(...(await drawPicture(folder, picture)));
-  for (const path of written) if (path.endsWith(".png")) say(`Picture: ${path}`);
-  return written;
-}
-
-/** The package does not depend on them: they are larger than all that a node needs, and take half a second to load. */
-const drawingPackages: readonly string[] = ["vega", "vega-lite", "@resvg/resvg-js", "dejavu-fonts-ttf"];
 
 /** `out`, or `NAME-TIME` in `bench/results` of the checkout; for the package, in `juno-bench` of the current folder. */
 export function outFolder(out: string | undefined, name: string, startedAt: string): string {

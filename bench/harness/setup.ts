@@ -7,8 +7,10 @@ import { join } from "node:path";
 import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { isCheckout, ownRoot, packageRoot } from "./installation.ts";
+import type { Storage } from "./storage.ts";
 
-export type Hardware = {
+/** Run files before version 0.6 name no storage. */
+export type Hardware = Partial<Storage> & {
   readonly cpu: string;
   /** Processors that this process may use. */
   readonly cores: number;

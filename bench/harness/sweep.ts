@@ -1,18 +1,21 @@
 /** A sweep measures each combination of the listed values, a *variant*, on a cluster of its own. */
 
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { faultyMax } from "../../wire/quorum.ts";
+import { delayLinks } from "../links/delay-links.ts";
 import type { Settings } from "../report/run-file.ts";
 import { labelled } from "../report/series.ts";
-import { type BenchCluster, startLoadedCluster } from "./bench-cluster.ts";
+import { type BenchCluster, type Host, startLoadedCluster } from "./bench-cluster.ts";
 import type { SweepFlags } from "./flags.ts";
 import { generatorOf, type LoadGenerator } from "./generator.ts";
 import type { Generated, Target } from "./measure-flood.ts";
+import type { Observable } from "./observe.ts";
 import { loadWorkload } from "./own-workload.ts";
 import type { Session } from "./session.ts";
 import type { Driver, Workload } from "./workloads.ts";
 
-const swept = ["nodes", "down", "payload", "open", "batch"] as const;
+const swept = ["nodes", "down", "payload", "open", "batch", "delay"] as const;
 
 export type Variant = { readonly [Name in (typeof swept)[number]]?: number } & {
   /** Names the values that differ between the variants; empty if there is only one. */
@@ -45,6 +48,8 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
       throw new Error(
         `--down ${down}: a cluster of ${nodes} tolerates ${faultyMax(nodes)} stopped nodes; use --nodes ${3 * down + 1} or more`,
       );
+  if (hosts && flags.delay !== undefined)
+    throw new Error("the relays of --delay run on this machine only; leave out --delay or --hosts");
   const largest = Math.max(...variants.map(({ nodes }) => nodes));
   if (hosts && largest > hosts.nodesMax)
     throw new Error(
@@ -72,44 +77,89 @@ export type SweptCluster = BenchCluster & Generated & { readonly driver?: Driver
 export type Use = Pick<SweepFlags, "threads" | "audit"> & {
   readonly workload: Workload;
   readonly gateway?: boolean;
-  /** Replaces the ordinary generator of a cluster on this machine. */
-  readonly feed?: (cluster: BenchCluster & Target, cleaning: AsyncDisposableStack) => Promise<LoadGenerator>;
+  /** Replaces the ordinary generator of a cluster on this machine. It adds the processes that it starts to `pids`. */
+  readonly feed?: (
+    cluster: BenchCluster & Target,
+    cleaning: AsyncDisposableStack,
+    pids: Set<number>,
+  ) => Promise<LoadGenerator>;
+  /** Network namespaces for the nodes, the rate of their links, and this process's address there. */
+  readonly network?: { readonly hosts: readonly Host[]; readonly mbit: number; readonly address: string };
 };
 
-/** Starts a variant's cluster, prepares its ledger, stops followers if asked, lets `measure` use it, and audits it if asked. */
-export async function withVariant(
-  { nodes, set, payload, down = 0 }: Variant,
-  use: Use,
-  session: Session,
-  measure: (cluster: SweptCluster) => Promise<void>,
-): Promise<void> {
-  const { threads, gateway = false } = use;
-  const workload = { ...use.workload, payload };
-  if (use.audit && workload.name === "balances") throw new Error("queries leave nothing in the log; leave out --audit");
-  if (workload.file !== undefined) await loadWorkload(workload);
-  await using cleaning = new AsyncDisposableStack();
-  const options = { nodes, threads, gateway, set, engine: session.engine, signal: session.signal };
-  const startHere = async (): Promise<SweptCluster> => {
-    const here = cleaning.use(await startLoadedCluster(options, workload, { ...session, set }));
-    return { ...here, generators: [(await use.feed?.(here, cleaning)) ?? generatorOf(here.driver, here.signal)] };
+export type VariantCluster = SweptCluster &
+  Observable & {
+    /** Suspends or resumes all its processes, which must be on this machine. */
+    readonly signalAll: (signal: "SIGSTOP" | "SIGCONT") => void;
+    /** To be called after its last measurement: audits it if asked. */
+    readonly finish: () => Promise<void>;
   };
-  const cluster = session.hosts ? cleaning.use(await session.hosts.start(options, workload)) : await startHere();
+
+/** Throws for mistakes that every variant would run into. */
+export async function checkUse({ audit, workload }: Use): Promise<void> {
+  if (audit && workload.name === "balances") throw new Error("queries leave nothing in the log; leave out --audit");
+  if (workload.file !== undefined) await loadWorkload(workload);
+}
+
+/** Starts a variant's cluster, prepares its ledger, and stops followers if asked. */
+export async function startVariant(variant: Variant, use: Use, session: Session): Promise<VariantCluster> {
+  const { nodes, down = 0 } = variant;
+  await using cleaning = new AsyncDisposableStack();
+  const pids = new Set<number>();
+  const cluster = await startCluster(variant, use, session, cleaning, pids);
   const [leader, { commitIndex }] = [await cluster.leader(), await furthestOf(cluster)];
   for (let i = 1; i <= down; i++) cluster.kill((leader + nodes - i) % nodes, "SIGKILL");
+  if (session.hosts === undefined) for (const { pid } of await cluster.statuses()) pids.add(pid);
+  let isSuspended = false;
+  const signalAll: VariantCluster["signalAll"] = (signal) => {
+    cluster.signal.throwIfAborted();
+    isSuspended = signal === "SIGSTOP";
+    for (const pid of pids) process.kill(pid, signal);
+  };
+  cleaning.defer(() => {
+    if (isSuspended && !cluster.signal.aborted) signalAll("SIGCONT");
+  });
   let counted = 0;
-  const generators = cluster.generators.map(
-    (send): LoadGenerator =>
-      async (...args) => {
-        const tally = await send(...args);
-        counted += tally.commands;
-        return tally;
-      },
+  const generators = cluster.generators.map((send): LoadGenerator => {
+    const counting: LoadGenerator = async (...args) => {
+      const tally = await send(...args);
+      counted += tally.commands - (tally.queries ?? 0);
+      return tally;
+    };
+    return Object.assign(counting, send.prepare && { prepare: send.prepare });
+  });
+  const finish = async (): Promise<void> => {
+    if (!use.audit) return;
+    const logged = await cluster.audit((await furthestOf(cluster)).id, commitIndex);
+    if (logged !== counted) throw new Error(`${counted} commands were counted, but the audited log has ${logged}`);
+    session.say(`audit: the log is valid, and has exactly the ${counted} commands counted, including the warm-up`);
+  };
+  const place = { isRemote: session.hosts !== undefined, hasRelays: Boolean(variant.delay), mbit: use.network?.mbit };
+  const kept = cleaning.move();
+  return { ...cluster, ...place, generators, signalAll, finish, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+async function startCluster(
+  { label, nodes, set, payload, delay = 0 }: Variant,
+  use: Use,
+  session: Session,
+  cleaning: AsyncDisposableStack,
+  pids: Set<number>,
+): Promise<SweptCluster> {
+  const { threads, gateway = false, network } = use;
+  const { engine, signal, journal } = session;
+  const workload = { ...use.workload, payload };
+  const options = { name: label, nodes, threads, gateway, set, engine, signal, journal };
+  if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
+  const prepare = (layout: ClusterLayout): Promise<void> =>
+    delayLinks(layout, { delayMs: delay, host: network?.address ?? "127.0.0.1" }, cleaning);
+  const here = cleaning.use(
+    await startLoadedCluster({ ...options, prepare, ...(network && { hosts: network.hosts }) }, workload, {
+      ...session,
+      set,
+    }),
   );
-  await measure({ ...cluster, generators });
-  if (!use.audit) return;
-  const logged = await cluster.audit((await furthestOf(cluster)).id, commitIndex);
-  if (logged !== counted) throw new Error(`${counted} commands were counted, but the audited log has ${logged}`);
-  session.say(`audit: the log is valid, and has exactly the ${counted} commands counted, including the warm-up`);
+  return { ...here, generators: [(await use.feed?.(here, cleaning, pids)) ?? generatorOf(here.driver, here.signal)] };
 }
 
 async function furthestOf(cluster: BenchCluster): Promise<NodeStatus> {

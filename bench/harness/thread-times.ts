@@ -1,6 +1,24 @@
 /** Reads a node's processor time by thread, as Linux counts it. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { byThread, type ThreadName, threadNames } from "../scaling/model.ts";
+
+/** Threads of a node in the layout `spread`; `other` is garbage collection, the main thread and the system's threads. */
+export const threadNames = [
+  "clients",
+  "receiver",
+  "verifier",
+  "consensus",
+  "log",
+  "commit-tracker",
+  "applier",
+  "sender",
+  "other",
+] as const;
+export type ThreadName = (typeof threadNames)[number];
+
+export function byThread<Value>(of: (thread: ThreadName) => Value): Record<ThreadName, Value> {
+  // Every name gets an entry.
+  return Object.fromEntries(threadNames.map((name) => [name, of(name)])) as Record<ThreadName, Value>;
+}
 
 export type ThreadTimes = Readonly<Record<ThreadName, number>>;
 
@@ -13,17 +31,34 @@ const keptBytes = 15;
  */
 export function readThreadTimes(pid: number): ThreadTimes {
   const us = byThread(() => 0);
+  for (const task of readTasks(pid)) us[threadOf(task.comm)] += task.us;
+  return us;
+}
+
+/** Milliseconds of each thread that a node has named, in any layout. Verifying threads are listed one by one. */
+export function namedThreadsMs(pid: number): Record<string, number> {
+  const ms: Record<string, number> = {};
+  for (const { comm, us } of readTasks(pid)) {
+    const name = serialThreads.includes(threadOf(comm)) ? threadOf(comm) : comm.split("/")[1];
+    // A thread inherits the name of the one that started it.
+    if (name !== undefined) ms[name] = Math.max(ms[name] ?? 0, us / 1000);
+  }
+  return ms;
+}
+
+function readTasks(pid: number): { comm: string; us: number }[] {
+  const tasks: { comm: string; us: number }[] = [];
   for (const task of readdirSync(`/proc/${pid}/task`)) {
     try {
       const folder = `/proc/${pid}/task/${task}`;
-      const thread = threadOf(readFileSync(`${folder}/comm`, "utf8").trim());
+      const comm = readFileSync(`${folder}/comm`, "utf8").trim();
       // The first field is the time on a processor in nanoseconds.
-      us[thread] += Number(readFileSync(`${folder}/schedstat`, "utf8").split(" ", 1)[0]) / 1000;
+      tasks.push({ comm, us: Number(readFileSync(`${folder}/schedstat`, "utf8").split(" ", 1)[0]) / 1000 });
     } catch {
       // The thread has ended since the folder was listed.
     }
   }
-  return us;
+  return tasks;
 }
 
 /** Microseconds of all threads of a process. */

@@ -27,7 +27,7 @@ import {
   transferCall,
   unitCode,
 } from "./money-accounts.ts";
-import { ownCommands, setUpOwn } from "./own-workload.ts";
+import { ownCommands, type Query, setUpOwn } from "./own-workload.ts";
 import type { Random } from "./random.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 
@@ -56,6 +56,8 @@ export type Driver = {
   readonly send: (key: number, count: number) => Promise<void>;
   /** The next command of a key, for a caller that signs it. */
   readonly next: (key: number) => Uint8Array | Promise<Uint8Array>;
+  /** How many queries a mixed load has sent so far. */
+  readonly queries?: () => number;
 };
 
 export type DriverOptions = {
@@ -123,11 +125,15 @@ export function workloadTitle({ workload = "demo", keys = 1, accounts }: Setting
 
 /** The workload, and the choices that all series of a run share. */
 export function loadTitle(settings: Settings): string {
-  const single = ["nodes", "down", "payload", "open", "batch", "seconds", "commands", "runs"].filter(
+  const single = ["nodes", "down", "payload", "open", "batch", "delay", "seconds", "commands", "runs"].filter(
     (name) => typeof settings[name] === "number",
   );
   const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
-  return [workloadTitle(settings), ...single.map((name) => `${name}=${settings[name]}`), ...set].join(", ");
+  const inFlight =
+    settings.inFlight === undefined ? [] : [`up to ${settings.inFlight.toLocaleString("en")} commands in flight`];
+  return [workloadTitle(settings), ...inFlight, ...single.map((name) => `${name}=${settings[name]}`), ...set].join(
+    ", ",
+  );
 }
 
 /** What `startDriver` leaves in a ledger. */
@@ -184,20 +190,42 @@ export async function driverOf(
     };
   if (workload.file !== undefined) {
     const commandOf = await ownCommands(at(senders, 0).client, workload, prepared, options.random);
-    const next = (key: number): Promise<Uint8Array> => commandOf(at(keys, key));
-    const send: Driver["send"] = async (key, count) => {
-      const payloads = await Promise.all(Array.from({ length: count }, () => next(key)));
-      await sendPayloads(at(senders, key).client, payloads).catch((error: Error) => {
-        throw new Error(`${workload.name}: ${error.message}`);
-      });
-    };
-    return { workload, senders, next, send };
+    return ownDriver(senders, workload, (key) => commandOf(at(keys, key)));
   }
   const accounts = { owners: prepared.owners, count: workload.accounts };
   const sendOf = workload.name === "money" ? transfersOf : balancesOf;
   const sends = await Promise.all(senders.map(({ client }, i) => sendOf(client, at(keys, i), accounts, options)));
   const next = (key: number): Uint8Array => payloadOf(transferCall(accounts, at(keys, key), options.random));
   return { workload, senders, next, send: (key, count) => at(sends, key)(count) };
+}
+
+function ownDriver(
+  senders: readonly Sender[],
+  workload: Workload,
+  requestOf: (key: number) => Promise<Uint8Array | Query>,
+): Driver {
+  const ledgers = senders.map(({ client }) => ledgerOf(client));
+  let queries = 0;
+  const ask = async (key: number, { module, query }: Query): Promise<void> => {
+    queries++;
+    const { ok, text } = await at(ledgers, key).query(module, query);
+    if (!ok) throw new Error(`a query was refused: ${text}`);
+  };
+  const send: Driver["send"] = async (key, count) => {
+    const requests = await Promise.all(Array.from({ length: count }, () => requestOf(key)));
+    const payloads = requests.filter((request) => request instanceof Uint8Array);
+    const answers = requests.filter((request) => "query" in request).map((query) => ask(key, query));
+    if (payloads.length > 0) answers.push(sendPayloads(at(senders, key).client, payloads));
+    await Promise.all(answers).catch((error: Error) => {
+      throw new Error(`${workload.name}: ${error.message}`);
+    });
+  };
+  const next = async (key: number): Promise<Uint8Array> => {
+    const request = await requestOf(key);
+    if (request instanceof Uint8Array) return request;
+    throw new Error(`${workload.name}: queries cannot be signed beforehand; use --only cluster`);
+  };
+  return { workload, senders, next, send, queries: () => queries };
 }
 
 /** Creates the two accounts that the demo transfers between, with money for days of transfers. */

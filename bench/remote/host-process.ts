@@ -1,4 +1,5 @@
 /** Runs on a host for as long as its SSH connection lasts, with the launcher and the driver that a local benchmark uses. */
+
 import type { ChildProcess } from "node:child_process";
 import { rmSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -10,6 +11,7 @@ import { silenceMs } from "../harness/keep-open.ts";
 import { type Machine, machineAt } from "../harness/machine.ts";
 import { createRandom } from "../harness/random.ts";
 import { type Hardware, readHardware } from "../harness/setup.ts";
+import { readStorage } from "../harness/storage.ts";
 import {
   at,
   driverOf,
@@ -51,7 +53,7 @@ export function serve(root: string, post: (message: unknown) => void): (call: un
   let generator: LoadGenerator | undefined;
   const calls: HostCalls = {
     ...machineAt(dir, signal, children),
-    hardware: readHardware,
+    hardware: () => ({ ...readHardware(), ...readStorage(root) }),
     connect: async () => {
       senders = await connectSenders(mustHave(findMembers(dir)), Infinity, {});
       await at(senders, 0)

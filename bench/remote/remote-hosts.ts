@@ -104,6 +104,8 @@ function machineOver({ call }: Link): Machine {
     run: (name, start) => call((host) => host.run(name, start)),
     status: (name) => call((host) => host.status(name)),
     cpuMs: (name) => call((host) => host.cpuMs(name)),
+    reading: (name) => call((host) => host.reading(name)),
+    log: (name) => call((host) => host.log(name)),
     stop: (name, by) => call((host) => host.stop(name, by)),
     audit: (name, after) => call((host) => host.audit(name, after)),
   };

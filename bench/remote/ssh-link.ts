@@ -51,8 +51,9 @@ require("readline").createInterface({ input: process.stdin }).on("close", end).o
 post({ version: process.versions.node, platform: process.platform + "-" + process.arch });
 `.replaceAll("\n", " ");
 
-/** One word for the host's shell. */
+/** One word for the host's shell, in which a leading `~` is the home folder there. */
 function quoted(text: string): string {
+  if (/^~(\/|$)/.test(text)) return `"$HOME"${quoted(text.slice(1))}`;
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 

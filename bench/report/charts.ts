@@ -4,13 +4,20 @@ import { type Setup, setupLine } from "../harness/setup.ts";
 import type { Row, Summary } from "./series.ts";
 
 /** `name` is the file's name without its extension. */
-export type Picture = { readonly name: string; readonly spec: TopLevelSpec };
+export type Picture = {
+  readonly name: string;
+  readonly spec: TopLevelSpec;
+  /** Whether the caption covers the measurement or cluster of this name. By default it covers all. */
+  readonly shows?: (name: string) => boolean;
+};
 
 type Axis = {
   readonly title: string;
   readonly scale?: "linear" | "log";
   /** Only these values get a tick. */
   readonly values?: readonly number[];
+  /** Start of the axis, instead of zero. */
+  readonly min?: number;
   /** End of the axis; greater values are cut off. */
   readonly max?: number;
 };
@@ -39,7 +46,7 @@ export type Point = {
 
 type Mark =
   /** A line through points, with a bar from the least to the greatest of several runs. */
-  | { readonly kind: "line"; readonly points: readonly Point[]; readonly dots: boolean }
+  | { readonly kind: "line"; readonly points: readonly Point[]; readonly dots: boolean; readonly dashed?: boolean }
   /** A dashed line, for an ideal or an event. */
   | { readonly kind: "guide"; readonly points: readonly Point[] }
   /** Horizontal bars, one for each series; dots on a logarithmic axis. */
@@ -62,10 +69,12 @@ export function picture(
   panels: readonly Panel[],
   columns: number = panels.length,
 ): Picture {
-  const [text, ...details] = typeof heading === "string" ? [heading, setup.placed] : heading;
+  const [text, ...lines] = typeof heading === "string" ? [heading, setup.placed] : heading;
+  const details = [...lines, ...(panels.some(hasWhiskers) ? [whiskersLine] : []), setupLine(setup)];
   const spec = {
     $schema: "https://vega.github.io/schema/vega-lite/v6.json",
-    title: titleOf(text, [...details, setupLine(setup)]),
+    title: titleOf(text, details),
+    usermeta: { text, details },
     background: "white",
     padding: 12,
     columns,
@@ -85,7 +94,22 @@ export function picture(
   return { name, spec: spec as TopLevelSpec };
 }
 
-export function titleOf(text: string, subtitle: string[]): NonNullable<TopLevelSpec["title"]> {
+export const whiskersLine = "Figures are medians. Whiskers span the least and the greatest run.";
+
+function hasWhiskers({ marks }: Panel): boolean {
+  return marks.some(({ points }) => points.some(({ min, max }) => min !== max));
+}
+
+/** Adds lines after the first one of the subtitle, which names the load. */
+export function annotated({ name, spec }: Picture, lines: readonly string[], isIncomplete: boolean): Picture {
+  const { text, details }: { text: string; details: string[] } = Object(spec.usermeta);
+  const title = titleOf(isIncomplete ? `${text} (incomplete)` : text, details.toSpliced(1, 0, ...lines));
+  return { name, spec: { ...spec, title } };
+}
+
+/** Long lines are wrapped to the width of two panels. */
+export function titleOf(text: string, lines: readonly string[]): NonNullable<TopLevelSpec["title"]> {
+  const subtitle = lines.flatMap((line) => line.match(/\S.{0,135}(?= |$)|\S+/g) ?? []);
   return { text, subtitle, anchor: "start", fontSize: 16, offset: 14 };
 }
 
@@ -125,7 +149,7 @@ function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, mark
 function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   const data = { values: mark.points };
   const several = new Set(mark.points.map(({ series }) => series)).size > 1;
-  const columns = mark.points.some(({ series }) => series.length > 30) ? 1 : 2;
+  const columns = mark.points.some(({ series }) => series.length > 24) ? 1 : 2;
   const color = { field: "series", type: "nominal", sort: null, legend: several ? { columns } : null };
   if (mark.kind === "bar") {
     const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
@@ -145,10 +169,18 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   }
   // The frame would cut points on its edge in half; only an axis that ends early has points to cut off.
   const isCut = x.max !== undefined || y.max !== undefined;
-  const point = mark.dots ? { filled: true, size: 45, clip: isCut } : false;
+  const point = mark.dots
+    ? { ...(mark.dashed ? { filled: false, fill: "white" } : { filled: true }), size: 45, clip: isCut }
+    : false;
   const line = {
     data,
-    mark: { type: "line", point, clip: true, strokeWidth: mark.dots ? 2 : 1.3 },
+    mark: {
+      type: "line",
+      point,
+      clip: true,
+      strokeWidth: mark.dots ? 2 : 1.3,
+      ...(mark.dashed && { strokeDash: [6, 4] }),
+    },
     encoding: {
       ...at,
       color,
@@ -160,21 +192,23 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   return [{ data, mark: { type: "rule", strokeWidth: 1.3 }, encoding: bars }, line];
 }
 
-function encode(field: string, { title, scale = "linear", values, max }: Axis): object {
+function encode(field: string, { title, scale = "linear", values, min, max }: Axis): object {
   const log = scale === "log";
   return {
     field,
     type: "quantitative",
     scale: {
       type: scale,
-      nice: !log || field !== "x",
-      ...(log ? {} : { zero: true }),
+      nice: field !== "x" || (!log && values === undefined),
+      ...(log ? {} : { zero: values === undefined && min === undefined }),
+      ...(values !== undefined && { padding: 12 }),
+      ...(min !== undefined && { domainMin: min }),
       ...(max === undefined ? {} : { domainMax: max }),
     },
     axis: {
       title,
-      // Full numbers: in milliseconds, 20k is easily misread.
-      format: log ? "~r" : ",~r",
+      // Full numbers: in milliseconds, 20k is easily misread. Without a precision, a tick at 32 may be labelled 30.
+      format: ",.12~r",
       ...(values === undefined ? {} : { values }),
       ...(log && values === undefined ? { tickCount: 6 } : {}),
     },

@@ -1,7 +1,9 @@
 /** A Markdown page with the medians of all run files in a folder, updated after each benchmark. */
+
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setupLine } from "../harness/setup.ts";
+import { findingsOf } from "./findings.ts";
 import { shown } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
@@ -44,18 +46,20 @@ export function renderFiguresPage(files: readonly RunFile[]): string {
   return ["# Figures", intro, ...files.map(section)].join("\n\n").concat("\n");
 }
 
-function section({ benchmark, setup, settings, summary, notes, errors }: RunFile): string {
+function section(file: RunFile): string {
+  const { benchmark, setup, settings, summary, notes, errors } = file;
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(", ")}`);
   const facts = [
     `${setup.startedAt.slice(0, 10)}; ${setupLine(setup)}; load before ${setup.load}; ${setup.placed}.`,
     `Settings: ${asked.join("; ")}.`,
   ];
-  const warnings = errors.map((error) => `**Not to be used: ${error}**`);
+  const warnings = errors.map((error) => `**Incomplete: ${error}**`);
   return [
     `## ${benchmark}`,
     ...warnings,
     facts.join("\n"),
     table(summary),
+    ...findingsOf(file),
     ...notes.map((note) => `Note: ${note}`),
   ].join("\n\n");
 }

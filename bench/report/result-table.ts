@@ -1,6 +1,7 @@
 /** Renders a run's medians and spreads as a text table. */
 
 import { setupLine } from "../harness/setup.ts";
+import { findingsOf } from "./findings.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
 
@@ -30,10 +31,12 @@ export function shownWithSpread(one: Summary | undefined): string {
 }
 
 /** Renders the headline's figures, the notes, and the setup. */
-export function renderResult({ setup, settings, summary, notes, errors }: RunFile, headline: Headline): string {
+export function renderResult(file: RunFile, headline: Headline): string {
+  const { setup, settings, summary, notes, errors } = file;
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   return [
     ...renderTable(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
+    ...findingsOf(file),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),
     "",

@@ -1,6 +1,8 @@
 /** Writes a run's files: everything as JSON, and the rows as CSV with the setup in each line. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Conditions } from "../harness/journal.ts";
 import type { Setup } from "../harness/setup.ts";
 import type { Row, Summary } from "./series.ts";
 import { summarize } from "./series.ts";
@@ -14,10 +16,12 @@ export type Measured = {
   readonly rows: readonly Row[];
   /** Values over time; the summary leaves them out. */
   readonly samples: readonly Row[];
-  /** Reasons why the figures must not be used; empty for a good run. */
+  /** Reasons why the run is incomplete; empty for a good run. */
   readonly errors: readonly string[];
   /** Facts that a reader of the figures needs. */
   readonly notes: readonly string[];
+  /** Absent before version 0.6. */
+  readonly conditions?: Conditions;
 };
 
 export type RunFile = Measured & {
@@ -54,7 +58,7 @@ export function renderJson({ rows, samples, summary, ...head }: RunFile): string
   return `${JSON.stringify(head, null, 2).slice(0, -2)},\n${lists.join(",\n")}\n}\n`;
 }
 
-type Fact = Exclude<keyof Setup, "hosts">;
+type Fact = Exclude<keyof Setup, "hosts" | "storage" | "syncMs">;
 
 const columns = ["series", "xName", "x", "run", "metric", "unit", "value"] as const;
 const setupColumns: readonly Fact[] = [

@@ -13,6 +13,7 @@ import { ownRoot } from "../harness/installation.ts";
 import type { Setup } from "../harness/setup.ts";
 import { at, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
+import { originalThroughput } from "./original-juno.ts";
 import { shown, shownWithSpread, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary } from "./series.ts";
@@ -31,8 +32,8 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   throughput: "How does throughput change with cluster size?",
   latency: "How does latency grow with throughput?",
   "latency-gateway": "How much latency does the gateway add?",
-  flood: "How does a cluster handle a flood?",
-  recovery: "How long does a cluster pause when its leader dies?",
+  flood: "How do the leader's batches follow the load?",
+  recovery: "How long does a cluster pause when its leader fails?",
   micro: "How fast does each engine check signatures?",
 };
 
@@ -48,13 +49,20 @@ const captions: Readonly<Record<string, string>> = {
   "µs/command": "Microseconds for each command",
 };
 
+const electionsText =
+  "The next table counts the elections since each cluster's start, including its warm-up. The picture counts only the changes of the leader in the measured floods.";
+
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
   cores: { validator: validatorRates },
   hosts: { elections },
-  latency: { ways: latencyByWay },
-  peers: { rates: peerRates, steady: peerLatencies },
+  flood: {
+    loads: (file) => variantTable(file, "load", /^(throughput|batch size|latency p50|CPU of all|greatest memory)/),
+  },
+  recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
+  throughput: { original: nextToOriginal },
+  peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
 
 if (import.meta.main) {
@@ -114,24 +122,25 @@ function setup(file: RunFile): string {
   return [origin(file.setup), ...notesOn(file)].join(" ");
 }
 
-/** Like `setup`, but names machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
+/** Like `setup`, but names machine, commit and duration only if they differ from those of `named`, the run whose setup the page gives at its top. */
 function remarks(file: RunFile, named: RunFile | undefined): string {
   const isSame = (["cpu", "cores", "commit", "dirty"] as const).every((key) => file.setup[key] === named?.setup[key]);
-  return isSame ? notesOn(file).join(" ") : setup(file);
+  return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file, named)].join(" ");
 }
 
 function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
   return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`;
 }
 
-function notesOn({ benchmark, settings, errors }: RunFile): string[] {
+function notesOn({ benchmark, settings, errors }: RunFile, named?: RunFile): string[] {
+  const hasOwnDuration = settings.seconds && !settings.commands && settings.seconds !== named?.settings.seconds;
   return [
     // Each row of `peers` and each column of `hosts` names its own load.
     ...(settings.workload === undefined || ["peers", "hosts"].includes(benchmark)
       ? []
-      : [`Load: ${workloadTitle(settings)}.`]),
+      : [`Load: ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(settings.seconds && !settings.commands ? [`Each measurement lasted ${settings.seconds} seconds.`] : []),
+    ...(hasOwnDuration ? [`Each measurement lasted ${settings.seconds} seconds.`] : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];
@@ -150,6 +159,29 @@ function validatorRates({ summary }: RunFile): string {
   return rates.length === 0 ? "" : metricTable(rates);
 }
 
+/** The README's rows: the standard load, the load that suits Juno best, and latency at the lowest steady rate. */
+function peerHeadline({ summary }: RunFile): string {
+  const chosen = [
+    { metric: "rate", load: /^std\/money, (\d+ clients)$/, title: "`std/money` transfers a second, $1" },
+    { metric: "rate", load: /^demo, one client, (.+ in flight)$/, title: "demo transfers a second, one client, $1" },
+    { metric: "latency p50", load: /^.+ (\d+)\/s$/, title: "median latency at $1 commands a second, in ms" },
+  ];
+  const systems = [...new Set(ofMetric(summary, "rate").map(({ series }) => series))];
+  const lines = chosen.map(({ metric, load, title }) => {
+    const figures = ofMetric(summary, metric).filter(({ x }) => load.test(String(x)));
+    const cells = systems.map((system) => figures.find(({ series }) => series === system));
+    return [
+      String(figures[0]?.x ?? "").replace(load, title),
+      ...cells.map((cell) => (cell ? shown(cell.median) : "-")),
+    ];
+  });
+  return markdownTable([["", ...systems.map(systemTitle)], ...lines.filter(([title]) => title !== "")]);
+}
+
+function systemTitle(system: string): string {
+  return system === "etcd" ? "etcd from Node" : system;
+}
+
 /** Each system's rate; next to those of etcd, Juno's rate over it. */
 function peerRates({ summary }: RunFile): string {
   const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
@@ -162,7 +194,7 @@ function peerRates({ summary }: RunFile): string {
   };
   const loads = [...new Set(rates.map(({ x }) => x))];
   return markdownTable([
-    ["commands/s", ...systems.map((system) => (system === "etcd" ? "etcd from Node" : system))],
+    ["commands/s", ...systems.map(systemTitle)],
     ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
   ]);
 }
@@ -187,16 +219,24 @@ function peerLatencies({ summary }: RunFile): string {
 
 function elections({ summary }: RunFile): string {
   const counts = ofMetric(summary, "elections");
-  if (counts.some(({ max }) => max > 0)) return `These floods caused elections.\n\n${metricTable(counts)}`;
+  if (counts.some(({ max }) => max > 0)) return `${electionsText}\n\n${metricTable(counts)}`;
   return counts.length === 0 ? "" : "None of the floods in this table caused an election.";
 }
 
-/** Empty unless the run has measured the gateway. */
-function latencyByWay({ summary }: RunFile): string {
-  if (ofMetric(summary, "answered by the gateway").length === 0) return "";
-  const intro =
-    "The next table shows the same transfers through the gateway, which signs them with one key, without and with idempotency keys, next to the client library.";
-  return `${intro}\n\n${metricTable(ofMetric(summary, "latency by way"))}`;
+function nextToOriginal({ summary }: RunFile): string {
+  const figures = [...ofMetric(summary, "throughput"), ...originalThroughput];
+  return metricTable(figures.toSorted((a, b) => Number(a.x) - Number(b.x)));
+}
+
+/** A line for each variant, and a column for each of these metrics. */
+function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): string {
+  const figures = summary.filter(({ metric }) => metrics.test(metric));
+  const columns = [...Map.groupBy(figures, ({ metric, unit }) => `${metric} (${unit})`)];
+  const lines = [...new Set(figures.map(({ series }) => series))].map((variant) => [
+    variant.replace(/^open=(\d+)$/, "$1 in flight") || "default",
+    ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),
+  ]);
+  return markdownTable([[heading, ...columns.map(([title]) => title)], ...lines]);
 }
 
 /** A single run has no range. */

@@ -172,7 +172,7 @@ const reading = {
     "line",
     "The line of the titles, or 0 if there are none; all above it is skipped",
   ),
-  allowRepeats: switchOf("Accept rows that look like repeats within the file"),
+  allowRepeats: switchOf("Accept rows that look like repeats or totals within the file"),
 } as const;
 const file = argument("file", "A CSV file, or - for the standard input", pathOf);
 
@@ -212,9 +212,15 @@ const undo = buildCommand<UndoFlags, [string, string], Context>({
   parameters: {
     flags: {
       entries: optional(entriesOf, "first-last", "Only postings at these log indexes, which the import has printed"),
+      postings: optional(
+        wholeNumberIn(1, Number.MAX_SAFE_INTEGER),
+        "count",
+        "With --entries: how many postings the import has made there",
+      ),
       day: optional(dayOf, "day", "The day of all reversals; default: each posting's own"),
       ...reading,
-      ...sending,
+      ...writing,
+      out: optional(pathOf, "folder", "With --cosigner: a new folder, which gets a file for each reversal"),
     },
     positional: { kind: "tuple", parameters: [book, file] },
   },
@@ -222,8 +228,8 @@ const undo = buildCommand<UndoFlags, [string, string], Context>({
     brief: "Reverse the postings of an imported file",
     customUsage: [{ input: "trade postings.csv --check", brief: "shows how the balances would change" }],
     fullDescription:
-      "Give the file and the flags of the import. An interrupted undo can be run again, and the corrected file can then be imported.\n" +
-      "Without --entries, it also reverses those of the file's postings that an earlier, overlapping file has brought.",
+      "Run the command that the import has printed, even if the file has changed since. An interrupted undo can be run again, and the corrected file can then be imported.\n" +
+      "Without --entries, it reverses the postings that the file has now, also those that an earlier, overlapping file has brought.",
   },
 });
 

@@ -1,10 +1,7 @@
 /** Finds out by their references which postings of a file a book has already. */
-import { usedReferences } from "../../sdk/books.ts";
-import { GatewayError } from "../../sdk/errors.ts";
-import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
-import { OldGateway } from "../stop.ts";
+import type { JournalPosting } from "../../sdk/types.ts";
+import { type Fate, fatesOf, lookUp, type OpenBook } from "./look-up.ts";
 import { isSamePosting, legsKey, revisionOf, undoOf } from "./references.ts";
-import type { Session } from "./session.ts";
 import { quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 
@@ -12,10 +9,11 @@ import type { CheckedPosting } from "./sheet/staging.ts";
  *   new       the reference is free, or its posting was undone, or was reversed and has other contents
  *   present   the book has it, with the same day and legs
  *   reversed  the same, but someone has reversed it with intent, so it must not return
+ *   restored  it was undone, and someone has reversed the undo
  *   conflict  the reference has other contents in the book
  *   unknown   the reference is used, and the gateway lacks its entry
  */
-export type Status = "new" | "present" | "reversed" | "conflict" | "unknown";
+export type Status = "new" | "present" | "reversed" | "restored" | "conflict" | "unknown";
 
 export type Compared = {
   readonly posting: CheckedPosting;
@@ -23,41 +21,11 @@ export type Compared = {
   /** The revision of its reference that the status is about. */
   readonly ref: string;
   readonly found?: JournalPosting | undefined;
+  readonly fate?: Fate;
 };
 
 /** `isInFile` says whether the file has a posting with this reference. */
-export type Comparing = { readonly session: Session; readonly book: Book; readonly isInFile: (ref: string) => boolean };
-
-export async function lookUp(
-  { session, book }: Omit<Comparing, "isInFile">,
-  refs: readonly string[],
-): Promise<Map<string, UsedReference>> {
-  if (book.accounts === 0) return new Map();
-  const used = await usedReferences(session.gateway, book, refs).catch((error: unknown) => {
-    if (error instanceof OldGateway) return usedOneByOne(session, book, refs);
-    throw error;
-  });
-  return new Map(used.map((one) => [one.ref, one]));
-}
-
-async function usedOneByOne(
-  { books }: Session,
-  { name, keeper }: Book,
-  refs: readonly string[],
-): Promise<UsedReference[]> {
-  const used: UsedReference[] = [];
-  for (const ref of refs) {
-    try {
-      const posting = await books.posting(name, ref, { keeper });
-      used.push({ ref, isReversed: posting.isReversed, posting });
-    } catch (error) {
-      const code = error instanceof GatewayError ? error.code : undefined;
-      if (code === "gone") used.push({ ref, isReversed: false, posting: null });
-      else if (code !== "not-found") throw error;
-    }
-  }
-  return used;
-}
+export type Comparing = OpenBook & { readonly isInFile: (ref: string) => boolean };
 
 /** In the order of `postings`. */
 export async function compare(
@@ -70,20 +38,21 @@ export async function compare(
     comparing,
     postings.map(({ ref }) => revisionOf(ref, revision)),
   );
-  const undone = await lookUp(
-    comparing,
-    [...used.values()].flatMap(({ ref, isReversed }) => (isReversed ? undoOf(ref) : [])),
-  );
+  const fates = await fatesOf(comparing, [...used.values()]);
   const compared = postings.map((posting): Compared => {
     const ref = revisionOf(posting.ref, revision);
     const { isReversed, posting: found } = used.get(ref) ?? {};
-    if (found === undefined) return { posting, ref, status: "new" };
+    const fate = fates.get(ref);
+    if (found === undefined || fate === undefined) return { posting, ref, status: "new" };
     // An exported journal has the reversals and the revisions as postings of their own.
     const isReplaceable = isReversed && ![undoOf(ref), revisionOf(posting.ref, revision + 1)].some(comparing.isInFile);
     const differs = found !== null && !isSamePosting(posting, found);
-    if (isReplaceable && (differs || undone.has(undoOf(ref)))) return { posting, ref, status: "new" };
+    if (isReplaceable && (differs || fate.hasUndo))
+      return fate.isInEffect
+        ? { posting, ref, found: found ?? undefined, fate, status: "restored" }
+        : { posting, ref, status: "new" };
     if (found === null) return { posting, ref, status: "unknown" };
-    return { posting, ref, found, status: differs ? "conflict" : isReversed ? "reversed" : "present" };
+    return { posting, ref, found, status: differs ? "conflict" : fate.isInEffect ? "present" : "reversed" };
   });
   const replacing = compared.flatMap(({ posting, ref, status }) => (status === "new" && used.has(ref) ? posting : []));
   const later = new Map((await compare(comparing, replacing, revision + 1)).map((one) => [one.posting, one]));
@@ -100,4 +69,9 @@ export function whyConflict(posting: CheckedPosting, found: JournalPosting): str
     return `${has}; if the numbers start again each year, add --prefix ${year}-; ${remedy}`;
   const isUnrelated = found.day !== posting.day && legsKey(found) !== legsKey(posting);
   return `${has}; ${remedy}${isUnrelated ? "; if this file is from another source with its own numbers, add --prefix" : ""}`;
+}
+
+export function whyRestored({ ref, fate }: Compared): string {
+  const by = quoted(fate?.last.ref ?? ref);
+  return `${quoted(ref)} was taken back, but ${by} has put it into the book again; leave this posting out, or reverse ${by} first`;
 }

@@ -8,6 +8,7 @@ import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
 import { showTable } from "../text-table.ts";
 import type { Comparing } from "./compare.ts";
+import type { OpenBook } from "./look-up.ts";
 import { emptyPlan, type Plan } from "./plan.ts";
 import { counted } from "./send-all.ts";
 import { openSender, type Sender } from "./sender.ts";
@@ -17,51 +18,36 @@ import type { Mistakes } from "./sheet/mistakes.ts";
 import type { FileOptions } from "./sheet/options.ts";
 import { openStaging, type Staging } from "./sheet/staging.ts";
 
-export type FileFlags = SenderFlags & FileOptions & { readonly check: boolean };
+export type FileFlags = SenderFlags & Omit<FileOptions, "isUndo"> & { readonly check: boolean };
 
-export type FileJob = Comparing & {
+export type BookJob = OpenBook & {
   readonly staging: Staging;
-  readonly checked: CheckedFile;
   readonly plan: Plan;
-  /** Those that the comparison with the book finds. */
-  readonly mistakes: Mistakes;
   /** Undefined with `--check`. */
   readonly sender: Sender | undefined;
 };
 
-export function withFile(
+export type FileJob = BookJob &
+  Comparing & {
+    readonly checked: CheckedFile;
+    /** Those that the comparison with the book finds. */
+    readonly mistakes: Mistakes;
+  };
+
+export function withBook(
   context: Context,
   flags: FileFlags,
   name: string,
-  file: string,
-  act: (job: FileJob) => Promise<void>,
+  act: (job: BookJob) => Promise<void>,
 ): Promise<void> {
   return withSession(context, flags, async (session) => {
-    const { stdout, stderr } = context.process;
     const { keeper } = await findBook(session, name);
     await using sender = flags.check ? undefined : await openSender(session, flags);
     // The gateway may still lack the postings of an interrupted run.
     const plan = emptyPlan(await session.books.balances(name, { keeper, atLeast: await sender?.newestIndex() }));
-    const { book, before } = plan;
     try {
       using staging = openStaging();
-      const checked = await checkFile(staging, file, { ...book, accounts: [...before.keys()] }, flags);
-      const { postings, firstDay, lastDay, debits, notes, readings } = checked;
-      const summary = `${file} has ${counted(postings)} from ${firstDay} to ${lastDay}, with debits of ${showAmount(debits, book.decimals)} ${book.code}.`;
-      for (const note of notes) stderr.write(`${visible(note)}\n`);
-      if (flags.check)
-        stdout.write(`${visible(summary)}\n\n${showTable([["column", "title", "read as"], ...readings], 0)}\n`);
-      else stderr.write(`${visible(summary)}\n`);
-      await act({
-        session,
-        book,
-        isInFile: staging.hasPosting,
-        staging,
-        checked,
-        plan,
-        sender,
-        mistakes: { first: [], count: 0 },
-      });
+      await act({ session, book: plan.book, staging, plan, sender });
     } catch (error) {
       if (resultCodeOf(error) === undefined) throw error;
       throw new Stop(
@@ -70,6 +56,20 @@ export function withFile(
       );
     }
   });
+}
+
+/** Checks the file, and says how it was read. */
+export async function readFile(job: BookJob, flags: FileFlags & FileOptions, file: string): Promise<FileJob> {
+  const { session, book, staging, plan } = job;
+  const { stdout, stderr } = session.context.process;
+  const checked = await checkFile(staging, file, { ...book, accounts: [...plan.before.keys()] }, flags);
+  const { postings, firstDay, lastDay, debits, notes, readings } = checked;
+  const summary = `${file} has ${counted(postings)} from ${firstDay} to ${lastDay}, with debits of ${showAmount(debits, book.decimals)} ${book.code}.`;
+  for (const note of notes) stderr.write(`${visible(note)}\n`);
+  if (flags.check)
+    stdout.write(`${visible(summary)}\n\n${showTable([["column", "title", "read as"], ...readings], 0)}\n`);
+  else stderr.write(`${visible(summary)}\n`);
+  return { ...job, isInFile: staging.hasPosting, checked, mistakes: { first: [], count: 0 } };
 }
 
 /** The flags as words of a command line. */

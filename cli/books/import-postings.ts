@@ -11,20 +11,23 @@ import { exitCodes } from "../exit-codes.ts";
 import { openSpool, type Spool } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
-import { type Compared, compare, type Status, whyConflict } from "./compare.ts";
-import { type FileFlags, type FileJob, withFile, wordsOf } from "./file-job.ts";
+import { isGone } from "../with-gateway.ts";
+import { checkBalances, checkOuterRows } from "./check-balances.ts";
+import { type Compared, compare, type Status, whyConflict, whyRestored } from "./compare.ts";
+import { type FileFlags, type FileJob, readFile, withBook, wordsOf } from "./file-job.ts";
+import { type BankMatch, compareBank, matchBank, nameOf } from "./match-bank.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
-import { legsKey } from "./references.ts";
+import { legsKey, withoutRevision } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
 import { reasonOf, type Sent } from "./sender.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
-import { openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
+import { cannotCompare, openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
 
 export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
 
-type Counts = Record<Status, number>;
+type Counts = Record<Exclude<Status, "restored">, number>;
 
 type Run = Pick<FileJob, "checked"> & {
   readonly counts: Counts;
@@ -35,12 +38,13 @@ type Run = Pick<FileJob, "checked"> & {
   entries?: readonly [number, number];
 };
 
-/** Some equal payments are chance. If at least this many are equal, and they are most of the new ones, the file was renumbered. */
+/** Some equal payments are chance. If at least this many different ones are in the book, and most of the new ones are, the file was renumbered. */
 const renumberedMin = 3;
 const equalNote = "New, although the book has the same day and legs under another reference";
 
 export function importPostings(this: Context, flags: ImportFlags, name: string, file: string): Promise<void> {
-  return withFile(this, flags, name, file, async (job) => {
+  return withBook(this, flags, name, async (opened) => {
+    const job = await readFile(opened, flags, file);
     const { session, book, checked, plan, mistakes, sender } = job;
     using batches = openSpool<readonly CheckedPosting[]>();
     const { counts, edited } = await compareAll(job, flags, batches);
@@ -108,6 +112,8 @@ async function compareAll(
   const counts: Counts = { new: 0, present: 0, reversed: 0, conflict: 0, unknown: 0 };
   const edited: string[] = [];
   const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
+  const bank = await checkBank(job, flags);
+  const alike = { count: 0, kinds: new Set<string>() };
   using finder = openSimilarFinder({
     ...job,
     from: checked.firstDay,
@@ -117,24 +123,34 @@ async function compareAll(
   {
     using progress = startProgress(session, "postings compared", checked.postings);
     for (const batch of batchesOf(staging.postings())) {
-      const compared = await compare(job, batch);
-      const similar = await finder.find(flags.allowSimilar ? [] : compared.filter(({ status }) => status === "new"));
+      const compared = await (bank === undefined ? compare(job, batch) : compareBank(job, bank, batch));
+      const similar = await finder.find(
+        flags.allowSimilar || bank ? [] : compared.filter(({ status }) => status === "new"),
+      );
       const sent: CheckedPosting[] = [];
       for (const one of compared) {
         const { posting, ref, status, found } = one;
-        const text = conflictOf(one, similar.get(one));
-        counts[text === undefined ? status : "conflict"]++;
+        const text = conflictOf(job, one, similar.get(one));
+        counts[text === undefined && status !== "restored" ? status : "conflict"]++;
         if (text !== undefined) {
           addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
-          if (found !== undefined && mayBeEdited(job, flags, posting, found)) {
+          if (status === "conflict" && found !== undefined && mayBeEdited(job, flags, posting, found)) {
             edited.push(contentsOf(found));
             sent.push({ ...posting, ref });
           }
           continue;
         }
+        if (similar.get(one)?.hasOtherMemo === false) {
+          alike.count++;
+          if (alike.kinds.size < renumberedMin) alike.kinds.add(similar.get(one)?.ref ?? "");
+        }
         const note = noteOn(job, one, similar.get(one));
         if (note !== undefined)
-          notes.set(note, { first: posting, ...notes.get(note), count: 1 + (notes.get(note)?.count ?? 0) });
+          notes.set(note, {
+            first: { ...posting, ref: found?.ref ?? posting.ref },
+            ...notes.get(note),
+            count: 1 + (notes.get(note)?.count ?? 0),
+          });
         if (status === "new") addToPlan(plan, { ref, legs: posting.legs });
         if (status === "new" || status === "unknown") sent.push({ ...posting, ref });
       }
@@ -143,7 +159,7 @@ async function compareAll(
     }
   }
   const equal = notes.get(equalNote);
-  if (equal !== undefined && equal.count >= renumberedMin && 2 * equal.count > counts.new) {
+  if (equal !== undefined && alike.kinds.size >= renumberedMin && 2 * alike.count > counts.new) {
     const text = `${counted(equal.count)} from here on are in the book with the same days and legs, under other references; ${similarRemedy}`;
     addMistake(mistakes, { line: equal.first.line, column: checked.referenceColumn, text });
   }
@@ -154,22 +170,57 @@ async function compareAll(
   return { counts, edited };
 }
 
-function conflictOf({ posting, status, found }: Compared, similar: Similar | undefined): string | undefined {
-  if (status === "conflict" && found !== undefined) return whyConflict(posting, found);
+/** Undefined unless the file is about one account, whose lines the gateway has. */
+async function checkBank(
+  job: FileJob,
+  { allowSimilar = false, allowRepeats }: ImportFlags,
+): Promise<BankMatch | undefined> {
+  if (job.checked.account === undefined) return undefined;
+  try {
+    const match = await matchBank(job, job.checked.account, allowSimilar);
+    if (!allowRepeats) await checkOuterRows(job, match);
+    if (job.mistakes.count === 0) await checkBalances(job, match, allowSimilar);
+    return match;
+  } catch (error) {
+    if (!isGone(error)) throw error;
+    if (!allowSimilar) throw cannotCompare(error);
+    job.session.context.process.stderr.write(
+      `warning: the import could not check the balances: ${visible(error.message)}\n`,
+    );
+    return undefined;
+  }
+}
+
+function conflictOf({ checked }: FileJob, compared: Compared, similar: Similar | undefined): string | undefined {
+  const { posting, status, found } = compared;
+  if (status === "restored") return whyRestored(compared);
+  if (status === "conflict" && found !== undefined) {
+    if (checked.account === undefined) return whyConflict(posting, found);
+    const remedy =
+      "if this row is another payment, add --derive-references. Only if the bank has changed that payment, reverse it first";
+    return `${quoted(found.ref)} is in the book with other contents, dated ${found.day}; ${remedy}`;
+  }
   return similar?.isRepeat ? whySimilar(posting.ref, similar.ref) : undefined;
 }
 
 function noteOn(
-  { book }: FileJob,
+  { book, checked }: FileJob,
   { posting, ref, status, found }: Compared,
   similar: Similar | undefined,
 ): string | undefined {
   if (status === "unknown") return "In the book, but this gateway lacks the contents, so the ledger compares them";
   if (status === "reversed") return "Reversed in the book, and not posted again";
+  if (checked.account !== undefined && found !== undefined) {
+    if (nameOf(found) !== nameOf(posting))
+      return `Skipped, since ${visible(checked.account)} has this amount on this day under another reference (if they are other payments, add --allow-similar)`;
+    if (legsKey(found) !== legsKey(posting))
+      return "In the book with another counterpart, which stays unless you undo the earlier import";
+  }
   if (status === "present")
     return found?.memo === posting.memo ? undefined : "In the book with another memo, which stays";
   if (posting.day <= (book.closed ?? "")) return `Will be refused, since the book is closed up to ${book.closed}`;
-  if (ref !== posting.ref) return "Replacing a reversed posting, with an ending such as ~2 after the reference";
+  if (ref !== posting.ref && ref !== withoutRevision(ref))
+    return "Replacing a reversed posting, with an ending such as ~2 after the reference";
   return similar && equalNote;
 }
 
@@ -179,7 +230,7 @@ function addResult(run: Run, posting: CheckedPosting, sent: Sent): void {
     const [first = sent.index, last = sent.index] = run.entries ?? [];
     run.entries = [Math.min(first, sent.index), Math.max(last, sent.index)];
   } else if (sent.fault?.name === "AlreadyPosted") run.counts.present++;
-  else addRefused(run, posting, reasonOf(sent));
+  else addRefused(run, posting, reasonOf(sent).replace("--cosigner", "juno books post --cosigner"));
 }
 
 function addRefused({ refused, refusedPath, checked }: Run, posting: CheckedPosting, reason: string): void {
@@ -202,7 +253,13 @@ function report({ process }: Context, run: Run, flags: ImportFlags, name: string
     `${counted(done)}: ${counts.new} new, ${counts.present + counts.reversed} already in the book, ${refusals} refused${open}.\n`,
   );
   if (entries !== undefined && open === "") {
-    const same = wordsOf({ ...flags, refused: undefined, allowSimilar: undefined, timeout: undefined });
+    const same = wordsOf({
+      postings: counts.new,
+      ...flags,
+      refused: undefined,
+      allowSimilar: undefined,
+      timeout: undefined,
+    });
     process.stderr.write(
       `To undo the new postings: ${commandLine("books", "undo", name, file, "--entries", entries.join("-"), ...same)}\n`,
     );

@@ -83,7 +83,15 @@ export function balances(this: Context, flags: BalancesFlags, name: string): Pro
       table: () => balancesTable(session, found),
     };
     await printPieces(this.process.stdout, output, [forms[output]()]);
+    if (output === "csv" && hasUndone(found))
+      this.process.stderr.write(
+        "Debits and credits include undone postings and their reversals; -o table and -o json show how much.\n",
+      );
   });
+}
+
+function hasUndone({ balances }: Balances): boolean {
+  return balances.some(({ undoneDebits }) => undoneDebits !== undefined);
 }
 
 function headingOf(session: Session, what: string, { book, index }: Pick<Balances, "book" | "index">): string {
@@ -94,7 +102,11 @@ function headingOf(session: Session, what: string, { book, index }: Pick<Balance
 /** Owners and floors appear only in a book that has some. */
 function balancesTable(session: Session, found: Balances): string {
   const { book, from, at, balances: rows } = found;
-  const columns = balanceColumns(found);
+  const undone = [
+    ["undone debits", "undoneDebits"],
+    ["undone credits", "undoneCredits"],
+  ] as const;
+  const columns = [...balanceColumns(found), ...(hasUndone(found) ? undone : [])];
   const totals = columns.map(([, field]) =>
     rows.reduce((sum, row) => sum + (readAmount(row[field] ?? "", book.decimals) ?? 0n), 0n),
   );

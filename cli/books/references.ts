@@ -23,6 +23,11 @@ export function withoutRevision(ref: string): string {
   return ref.replace(/~\d+$/, "");
 }
 
+/** For a bank's free text, such as RENT, that an earlier payment has taken as its reference. */
+export function datedReference(text: string, day: string, count = 1): string {
+  return withEnding(text, count === 1 ? `-${day}` : `-${day}-${count}`);
+}
+
 /** The reference of the reversal by `juno books undo`. */
 export function undoOf(ref: string): string {
   return withEnding(ref, "~undo");

@@ -1,23 +1,27 @@
 /** Finds the postings of a book that a file repeats under other references. It reads only the days that the file covers. */
 import { DatabaseSync } from "node:sqlite";
 import { journalPages } from "../../sdk/books.ts";
+import { GatewayError } from "../../sdk/errors.ts";
+import type { JournalPosting } from "../../sdk/types.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { OldGateway, Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
-import { type Compared, type Comparing, lookUp } from "./compare.ts";
-import { isDerived, legsKey, referenceKey, withoutRevision } from "./references.ts";
+import type { Compared, Comparing } from "./compare.ts";
+import { fatesOf, lookUp, postingsOfAccount } from "./look-up.ts";
+import { isDerived, legsKey, referenceKey, spellingKey, withoutRevision } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
 import { quoted } from "./sheet/mistakes.ts";
 
 export type Search = Comparing & {
   readonly from: string;
   readonly to: string;
-  readonly references: CheckedFile["references"];
+  /** `typed`: on the command line, for one posting. */
+  readonly references: CheckedFile["references"] | "typed";
 };
 
 /** `isRepeat` is false for an equal posting with an unrelated reference: two equal payments on one day are common. */
-export type Similar = { readonly ref: string; readonly isRepeat: boolean };
+export type Similar = { readonly ref: string; readonly isRepeat: boolean; readonly hasOtherMemo: boolean };
 
 export type SimilarFinder = Disposable & {
   /** For postings whose status is `new`. */
@@ -37,31 +41,47 @@ function endOf(key: string): string {
 export function openSimilarFinder(search: Search): SimilarFinder {
   const db = new DatabaseSync("");
   db.exec(`PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
-    CREATE TABLE other (ref TEXT PRIMARY KEY, day TEXT, key TEXT, legs TEXT, ending TEXT);
-    CREATE INDEX of_key ON other (day, key); CREATE INDEX of_legs ON other (day, legs, ending)`);
+    CREATE TABLE other (ref TEXT PRIMARY KEY, day TEXT, key TEXT, legs TEXT, ending TEXT, memo TEXT, reversed INTEGER);
+    CREATE INDEX of_key ON other (day, reversed, key); CREATE INDEX of_legs ON other (day, reversed, legs, ending);
+    CREATE INDEX of_memo ON other (day, reversed, legs, memo)`);
   const select = db.prepare(
-    ["key = :key", "legs = :legs AND ending = :ending", `legs = :legs AND ending = '${derived}'`, "legs = :legs"]
-      .map((match) => `SELECT * FROM (SELECT ref FROM other WHERE day = :day AND ${match} LIMIT ${candidatesMax})`)
-      .join(" UNION "),
+    [
+      "key = :key",
+      "legs = :legs AND memo = :memo",
+      "legs = :legs AND ending = :ending",
+      `legs = :legs AND ending = '${derived}'`,
+      "legs = :legs",
+    ]
+      // A reversed posting is in effect again if its reversal was reversed, but must not crowd out the others.
+      .flatMap((match) => [`reversed = 0 AND ${match}`, `reversed = 1 AND ${match}`])
+      .map(
+        (match) => `SELECT * FROM (SELECT ref, memo FROM other WHERE day = :day AND ${match} LIMIT ${candidatesMax})`,
+      )
+      .join(" UNION ALL "),
   );
   const candidatesOf = (one: Compared): Similar[] => {
     const key = referenceKey(one.posting.ref);
-    return select.all({ day: one.posting.day, key, legs: legsKey(one.posting), ending: endOf(key) }).map(({ ref }) => ({
-      ref: String(ref),
-      isRepeat: isRepeat(search, one, withoutRevision(String(ref))),
+    const { day, memo } = one.posting;
+    return select.all({ day, key, memo, legs: legsKey(one.posting), ending: endOf(key) }).map((other) => ({
+      ref: String(other.ref),
+      isRepeat: isRepeat(search, one, withoutRevision(String(other.ref)), String(other.memo)),
+      hasOtherMemo: areOtherMemos(memo, String(other.memo)),
     }));
   };
-  let loaded: Promise<void> | undefined;
+  const keep = keeperOf(db, search);
+  const gaps = new Map<string, Error | undefined>();
+  let loaded: Promise<boolean> | undefined;
   return {
     find: async (fresh) => {
       if (fresh.length === 0 || search.book.accounts === 0) return new Map();
-      loaded ??= load(db, search);
-      await loaded;
+      loaded ??= loadJournal(search, keep);
+      if (!(await loaded)) await loadAccounts(search, fresh, gaps, keep);
       const candidates = fresh.map(candidatesOf);
       const used = await lookUp(search, [...new Set(candidates.flat().map(({ ref }) => ref))]);
+      const fates = await fatesOf(search, [...used.values()]);
       return new Map(
         fresh.flatMap((one, i) => {
-          const standing = candidates[i]?.filter(({ ref }) => used.get(ref)?.isReversed === false) ?? [];
+          const standing = candidates[i]?.filter(({ ref }) => fates.get(ref)?.isInEffect) ?? [];
           const best = standing.find((other) => other.isRepeat) ?? standing[0];
           return best === undefined ? [] : [[one, best] as const];
         }),
@@ -71,46 +91,87 @@ export function openSimilarFinder(search: Search): SimilarFinder {
   };
 }
 
-/** `other` is the reference of a posting of the same day, with the same key or the same legs. */
-function isRepeat({ references }: Search, { posting, ref }: Compared, other: string): boolean {
-  // A reversed posting may have been corrected under any reference.
-  if (references === "made" || isDerived(other) || ref !== posting.ref) return true;
-  const [own, theirs] = [referenceKey(ref), referenceKey(other)];
-  if (own.endsWith(theirs) || theirs.endsWith(own)) return true;
-  // Spreadsheets keep 15 digits of a number, or show it with an exponent.
-  if ([ref, other].some((one) => /^\d{15}0+$|\dE\+\d+$/i.test(one))) return true;
-  return references === "composed" && endOf(own) === endOf(theirs);
+/** True if each memo has a word that the other lacks. A memo to which notes were added is still the same. */
+export function areOtherMemos(one: string, other: string): boolean {
+  const [own, theirs] = [one, other].map((memo) => new Set(spellingKey(memo).match(/[\p{L}\p{N}]+/gu)));
+  const all = new Set([...(own ?? []), ...(theirs ?? [])]);
+  return all.size !== own?.size && all.size !== theirs?.size;
 }
 
+/** `other` and `memo` belong to a posting of the same day, with the same key or the same legs. */
+function isRepeat({ references }: Search, { posting, ref }: Compared, other: string, memo: string): boolean {
+  // A reversed posting may have been corrected under any reference.
+  if (isDerived(ref) || isDerived(other) || ref !== posting.ref) return true;
+  const [own, theirs] = [referenceKey(ref), referenceKey(other)];
+  // Spreadsheets keep 15 digits of a number, or show it with an exponent.
+  if (own === theirs || [ref, other].some((one) => /^\d{15}0+$|\dE\+\d+$/i.test(one))) return true;
+  if (references === "composed" && endOf(own) === endOf(theirs)) return true;
+  if (references === "typed" || areOtherMemos(posting.memo, memo)) return false;
+  return references === "made" || own.endsWith(theirs) || theirs.endsWith(own);
+}
+
+type Keep = (posting: JournalPosting) => void;
+
 /** Keeps the postings that the file does not name. */
-async function load(db: DatabaseSync, { session, book, from, to, isInFile }: Search): Promise<void> {
-  const [add, remove] = [
-    db.prepare("INSERT INTO other VALUES (?, ?, ?, ?, ?)"),
-    db.prepare("DELETE FROM other WHERE ref = ?"),
-  ];
+function keeperOf(db: DatabaseSync, { isInFile }: Search): Keep {
+  const add = db.prepare("INSERT OR IGNORE INTO other VALUES (?, ?, ?, ?, ?, ?, 0)");
+  const markReversed = db.prepare("UPDATE other SET reversed = 1 WHERE ref = ?");
+  return (posting) => {
+    const { ref, day, memo, reverses } = posting;
+    if (reverses !== null) return void markReversed.run(reverses);
+    const stem = withoutRevision(ref);
+    if (isInFile(stem) || isInFile(ref)) return;
+    const key = referenceKey(stem);
+    add.run(ref, day, key, legsKey(posting), isDerived(stem) ? derived : endOf(key), memo);
+  };
+}
+
+/** False if the gateway has a gap in these days. */
+async function loadJournal({ session, book, from, to }: Search, keep: Keep): Promise<boolean> {
   try {
-    for await (const { postings } of journalPages(session.gateway, book.name, { keeper: book.keeper, from, to })) {
-      for (const posting of postings) {
-        const stem = withoutRevision(posting.ref);
-        if (posting.reverses !== null) remove.run(posting.reverses);
-        if (posting.reverses !== null || isInFile(stem) || isInFile(posting.ref)) continue;
-        const key = referenceKey(stem);
-        add.run(posting.ref, posting.day, key, legsKey(posting), isDerived(stem) ? derived : endOf(key));
-      }
-    }
+    for await (const { postings } of journalPages(session.gateway, book.name, { keeper: book.keeper, from, to }))
+      postings.forEach(keep);
   } catch (error) {
-    if (error instanceof OldGateway) {
-      const warning = `warning: the book is not searched for the same postings under other references: ${error.message}\n`;
-      return void session.context.process.stderr.write(warning);
-    }
-    if (!isGone(error)) throw error;
-    const remedy =
-      "If you are sure that the book has none of these postings under another reference, add --allow-similar";
-    throw new Stop(
-      `Nothing was sent, since the book cannot be compared: ${visible(error.message)}. ${remedy}`,
-      exitCodes.failed,
+    if (isGone(error)) return false;
+    if (!(error instanceof OldGateway)) throw error;
+    session.context.process.stderr.write(
+      `warning: the book is not searched for the same postings under other references: ${error.message}\n`,
     );
   }
+  return true;
+}
+
+/** An equal posting is in each of its accounts, so one complete account is enough. `gaps` has the accounts that were tried, with any refusal. */
+async function loadAccounts(
+  search: Search,
+  fresh: readonly Compared[],
+  gaps: Map<string, Error | undefined>,
+  keep: Keep,
+): Promise<void> {
+  for (const { legs } of fresh.map(({ posting }) => posting)) {
+    for (const { account } of legs.filter((leg) => !gaps.has(leg.account))) {
+      gaps.set(account, undefined);
+      try {
+        for await (const { postings } of postingsOfAccount(search, account, search))
+          for (const { posting } of postings) if (posting !== null) keep(posting);
+      } catch (error) {
+        if (error instanceof GatewayError && error.code === "not-found") continue;
+        if (!isGone(error)) throw error;
+        gaps.set(account, error);
+      }
+    }
+    const refusals = legs.map(({ account }) => gaps.get(account));
+    if (refusals[0] !== undefined && !refusals.includes(undefined)) throw cannotCompare(refusals[0]);
+  }
+}
+
+export function cannotCompare({ message }: Error): Stop {
+  const remedy =
+    "If you are sure that the book has none of these postings under another reference, add --allow-similar";
+  return new Stop(
+    `Nothing was sent, since the book cannot be compared: ${visible(message)}. ${remedy}`,
+    exitCodes.failed,
+  );
 }
 
 export const similarRemedy =

@@ -17,8 +17,9 @@ import { sendOrPropose } from "../contract/contract-sign.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
-import { compare, lookUp } from "./compare.ts";
+import { compare, whyRestored } from "./compare.ts";
 import { flawOfName, limits } from "./limits.ts";
+import { lookUp } from "./look-up.ts";
 import { spellingKey, whyMisspelt } from "./references.ts";
 import { openSender, reasonOf, type Sender, timeoutSignal, untilGatewayHas } from "./sender.ts";
 import {
@@ -211,11 +212,14 @@ export function post(
     if (compared.status === "present" && compared.found?.memo === memo) return say(session, unchanged);
     if (compared.status === "reversed" && compared.found?.memo === memo)
       return say(session, `${unchanged} It has been reversed.`);
-    using finder = openSimilarFinder({ ...comparing, from: day, to: day, references: "given" });
+    if (compared.status === "restored") throw new Stop(visible(whyRestored(compared)));
+    using finder = openSimilarFinder({ ...comparing, from: day, to: day, references: "typed" });
     const similar = (await finder.find(compared.status === "new" && !flags.allowSimilar ? [compared] : [])).get(
       compared,
     );
     if (similar?.isRepeat) throw new Stop(visible(whySimilar(ref, similar.ref)));
+    if (similar !== undefined)
+      this.process.stderr.write(`${visible(`The book has the same day and legs as "${similar.ref}" too.`)}\n`);
     await sendOrWrite(session, flags, postingCall(book, { ...posting, ref: compared.ref }), `Posted "${compared.ref}"`);
   });
 }
@@ -283,10 +287,19 @@ async function sendOne(session: Session, sender: Sender, call: Call, done: strin
   say(session, isRepeat ? unchanged : `${done} (log index ${sent.index}).`);
 }
 
-async function writeForSigning({ context, books }: Session, flags: WriteFlags, call: Call): Promise<void> {
-  const { cosigner, out } = flags;
-  if (cosigner === undefined || out === undefined || flags.viaGateway)
+/** Throws `Stop` unless the flags fit together. */
+export function signingFlags({
+  cosigner,
+  out,
+  viaGateway,
+}: WriteFlags): Required<Pick<WriteFlags, "cosigner" | "out">> {
+  if (cosigner === undefined || out === undefined || viaGateway)
     throw new Stop("--cosigner and --out must be used together, and cannot be used with --via-gateway");
+  return { cosigner, out };
+}
+
+export async function writeForSigning({ context, books }: Session, flags: WriteFlags, call: Call): Promise<void> {
+  const { cosigner, out } = signingFlags(flags);
   const identity = readIdentity(flags, context.process.env);
   if (!identity.ok) throw new Stop(identity.reason);
   const members = readMembers(flags, context.process.env);

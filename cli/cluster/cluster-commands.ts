@@ -3,7 +3,7 @@
 import { buildCommand, buildRouteMap, type Command, type FlagParametersForType, type RouteMap } from "@stricli/core";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { engineNames } from "../../pools/engine.ts";
-import { adminsMax } from "../../wire/limits.ts";
+import { adminsMax, validatorsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import {
   dirFlag,
@@ -31,7 +31,7 @@ type Flags<T> = FlagParametersForType<T, Context>;
 
 export const nodesFlag: Flags<InitFlags>["nodes"] = {
   kind: "parsed",
-  parse: wholeNumberIn(1, 32),
+  parse: wholeNumberIn(1, validatorsMax),
   brief: "Number of nodes (4)",
   placeholder: "count",
   optional: true,
@@ -200,6 +200,11 @@ export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Con
         placeholder: "seconds",
         default: "2",
       },
+      hash: {
+        kind: "boolean",
+        brief: "Hash and compare the states; default for an application: only in JSON, up to 10 MB",
+        optional: true,
+      },
       output: outputFlag,
     },
     aliases: { o: "output" },
@@ -211,7 +216,7 @@ export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Con
       { input: "-o json", brief: "everything that the nodes report, for programs" },
     ],
     fullDescription:
-      "Reads the control sockets of this machine's nodes. Exits with 1 if no node answers or no quorum runs.",
+      "Reads the control sockets of this machine's nodes. Exits with 1 if no node answers,\nno quorum runs, or validators disagree.",
   },
 });
 

@@ -1,8 +1,10 @@
 /** `juno init`: writes the files of a new cluster. */
+
 import { join, relative } from "node:path";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { commandLine, shellWord } from "../../config/juno-command.ts";
+import { sharingText } from "../../config/shared-processors.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { validatorsText } from "../../wire/quorum.ts";
 import { type Context, fail } from "../context.ts";
@@ -51,7 +53,13 @@ export async function init(this: Context, flags: InitFlags): Promise<void> {
   const configs = [...nodes, ...clients, ...admins].map(({ config }) => config);
   this.process.stdout.write(`${[genesis, ...configs, gateway].join("\n")}\n`);
   const next = hosts === undefined ? `Next: ${commandLine("up", "--dir", dir)}` : copyCommands(made.value, dir, hosts);
-  this.process.stderr.write(`${validatorsText(nodes.length)}.\n${next}\n`);
+  this.process.stderr.write(`${validatorsText(nodes.length)}.\n${sharingLine(flags, nodes.length)}${next}\n`);
+}
+
+/** Empty unless settings were chosen for this machine. */
+export function sharingLine(flags: InitFlags, nodes: number): string {
+  const sharing = sharingOf({ ...flags, nodes });
+  return sharing === undefined ? "" : `${sharingText(sharing)}\n`;
 }
 
 /** The commands that copy each node to its machine; `scp -p` keeps a key readable by its owner only. */

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { stateFaults } from "../../cluster/http/readiness.ts";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
@@ -14,7 +15,12 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 
-export type StatusFlags = { readonly dir: string; readonly timeout: number; readonly output: OutputForm };
+export type StatusFlags = {
+  readonly dir: string;
+  readonly timeout: number;
+  readonly hash?: boolean;
+  readonly output: OutputForm;
+};
 
 type Answer = StatusRow & { readonly reason?: string; readonly busy?: true };
 
@@ -29,7 +35,9 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
     layout.value.nodes.map(async ({ name, config }): Promise<Answer> => {
       const read = readNodeConfig(config, env, {});
       if (!read.ok) return { name, note: "bad config", reason: read.reason };
-      return ask(name, read.value.node.data, flags.timeout);
+      const { data, application } = read.value.node;
+      if (application !== undefined && flags.hash === undefined) return askSparingly(name, data, flags);
+      return ask(name, data, flags.timeout, flags.hash ?? true);
     }),
   );
   const down = layout.value.nodes.filter((_, i) => answers[i]?.note === "down").map(({ id }) => id);
@@ -48,7 +56,8 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   if (tolerance !== undefined) stdout.write(`${tolerance}\n`);
   (flags.output === "table" ? stdout : stderr).write(gatewayLines(layout.value.gateway, env));
   if (known.length > 0) {
-    if (headline !== undefined) this.process.exitCode = exitCodes.failed;
+    const hasFault = known.some((node) => node.left !== undefined || stateFaults(node).length > 0);
+    if (headline !== undefined || hasFault) this.process.exitCode = exitCodes.failed;
     return;
   }
   const next = answers.some(({ busy }) => busy)
@@ -67,10 +76,25 @@ function gatewayLines(config: string, env: Context["process"]["env"]): string {
     .join("");
 }
 
+/** The size that docs/clients/state-machine.md recommends for snapshots. */
+const hashedBytesMax = 10_000_000;
+
+/** Commands wait while an application writes its snapshot. But scripts compare `stateHash`, so they get it if that is cheap. */
+async function askSparingly(name: string, folder: string, { timeout, output }: StatusFlags): Promise<Answer> {
+  const brief = await ask(name, folder, timeout, false);
+  if (brief.status === undefined || output === "table") return brief;
+  if ((brief.status.snapshotBytes ?? 0) <= hashedBytesMax) return ask(name, folder, timeout, true);
+  return {
+    ...brief,
+    reason: "stateHash is empty, since commands would wait for a large snapshot; to get it, add --hash",
+  };
+}
+
 /** Asks for the full and for the brief status; the brief one is shown if the full one takes too long. */
-async function ask(name: string, folder: string, seconds: number): Promise<Answer> {
+async function ask(name: string, folder: string, seconds: number, wantsHash: boolean): Promise<Answer> {
   const ms = seconds * 1000;
-  const [everything, brief] = await Promise.all([readStatus(folder, ms), readStatus(folder, ms, "brief")]);
+  const asked = readStatus(folder, ms, "brief");
+  const [everything, brief] = await Promise.all([wantsHash ? readStatus(folder, ms) : asked, asked]);
   if (everything.ok) return { name, status: everything.value };
   if (brief.ok) {
     const reason = `hashing its state takes more than ${seconds} s; to see the hash, use a longer --timeout`;

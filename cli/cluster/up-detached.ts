@@ -1,15 +1,19 @@
 /** `juno up --detach`: runs `juno up` as a process of its own, and returns when the cluster answers. */
-import { spawn } from "node:child_process";
-import { closeSync, openSync, readFileSync } from "node:fs";
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { waitScale } from "../../cluster/ops/launch/capacity.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
+import { isStarted } from "../../cluster/ops/launch/node-polling.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { createProgress, type Progress } from "../progress.ts";
 
 /** `gateway` is its config.toml, if it is to run. */
 type Cluster = {
@@ -22,45 +26,59 @@ type Cluster = {
 const readyWithinMs = 120_000;
 const lookMs = 200;
 const answerMs = 2_000;
+/** Without a terminal, the progress is a line this often. */
+const lineMs = 10_000;
 
 export async function upDetached(context: Context, cluster: Cluster): Promise<void> {
   const { dir, gateway, env } = cluster;
   const log = join(dir, "up.log");
-  const output = openSync(log, "w", 0o600);
+  const output = openSync(log, "a", 0o600);
+  const earlierBytes = fstatSync(output).size;
   const args = [junoEntry(), "up", "--dir", dir, ...(gateway === undefined ? ["--no-gateway"] : [])];
   // The nodes' lines go to stdout, and are in their own logs too.
   const child = spawn(process.execPath, args, { env, detached: true, stdio: ["ignore", "ignore", output] });
   closeSync(output);
   const stopping = commandLine("down", "--dir", dir);
-  try {
-    for (const until = performance.now() + readyWithinMs; !(await isReady(cluster)); await sleep(lookMs)) {
-      if ((child.exitCode ?? child.signalCode) !== null)
-        return fail(
-          context,
-          exitCodes.failed,
-          `the cluster stopped while it was starting:\n${readFileSync(log, "utf8").trimEnd()}`,
-        );
-      if (performance.now() > until)
-        return fail(
-          context,
-          exitCodes.pending,
-          `the cluster runs, but does not answer yet; see ${log}. To stop it: ${stopping}`,
-        );
-    }
-    context.process.stderr.write(`The cluster is ready, and runs in the background. To stop it: ${stopping}\n`);
-  } finally {
+  const progress = createProgress(context.process.stderr, "nodes", env.NO_COLOR, lineMs);
+  const end = await untilReady(cluster, child, progress).finally(() => {
+    progress.finish();
     child.unref();
+  });
+  if (end === "stopped") {
+    const lines = readFileSync(log).subarray(earlierBytes).toString().trimEnd();
+    fail(context, exitCodes.failed, `the cluster stopped while it was starting:\n${lines}`);
+  } else if (end === "late") {
+    fail(context, exitCodes.pending, `the cluster runs, but does not answer yet; see ${log}. To stop it: ${stopping}`);
+  } else {
+    context.process.stderr.write(`The cluster is ready, and runs in the background. To stop it: ${stopping}\n`);
   }
 }
 
-async function isReady({ nodes, gateway, env }: Cluster): Promise<boolean> {
-  const statuses = await Promise.all(nodes.map(({ node }) => readStatus(node.data, answerMs, "brief")));
+async function untilReady(
+  cluster: Cluster,
+  launcher: ChildProcess,
+  progress: Progress,
+): Promise<"ready" | "stopped" | "late"> {
+  const scale = waitScale(cluster.nodes.length);
+  const until = performance.now() + readyWithinMs * scale;
+  while (!(await isReady(cluster, progress))) {
+    if ((launcher.exitCode ?? launcher.signalCode) !== null) return "stopped";
+    if (performance.now() > until) return "late";
+    await sleep(lookMs * scale);
+  }
+  return "ready";
+}
+
+async function isReady({ nodes, gateway, env }: Cluster, progress: Progress): Promise<boolean> {
+  const waitMs = answerMs * waitScale(nodes.length);
+  const statuses = await Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
+  progress.update(statuses.filter((status) => status.ok && isStarted(status.value)).length, nodes.length);
   if (!statuses.some((status) => status.ok && status.value.role === "leader")) return false;
   const config = gateway === undefined ? undefined : readGatewayConfig(gateway, env, {});
   // This process may not trust the certificate of a gateway with https.
   if (config?.ok !== true || !config.value.gateway.listen.startsWith("http:")) return true;
   const probe = new URL("readyz", config.value.gateway.listen);
-  const answer = await fetch(probe, { signal: AbortSignal.timeout(answerMs) }).catch(() => undefined);
+  const answer = await fetch(probe, { signal: AbortSignal.timeout(waitMs) }).catch(() => undefined);
   await answer?.body?.cancel();
   return answer?.ok === true;
 }

@@ -1,11 +1,13 @@
 /** Checks the flags of `juno up` against an existing cluster, whose addresses, name and members are fixed. */
 
 import { existsSync } from "node:fs";
-import { readBoundApplication } from "../../config/files/application-file.ts";
+import { readApplication, readBoundApplication } from "../../config/files/application-file.ts";
+import { addedVersions } from "../../config/files/application-versions.ts";
 import { type ClusterLayout, nodeName } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { parseAddress } from "../../transport/address.ts";
+import { sameBytes } from "../../wire/types.ts";
 import type { FoundingFlags } from "./init.ts";
 
 /** The verifier's settings may change at each start. */
@@ -31,7 +33,9 @@ export function flawOfFlags(
   const genesis = readGenesisFile(layout.genesis);
   if (genesis.ok && flags.application !== undefined) {
     const bound = readBoundApplication(genesis.value.genesis, flags.application, "--application");
-    if (!bound.ok) return bound.reason;
+    const file = readApplication(flags.application);
+    const isAdded = file.ok && addedVersions(layout.application).some(({ hash }) => sameBytes(hash, file.value.hash));
+    if (!bound.ok && !isAdded) return bound.reason;
   }
   const members = genesis.ok ? genesis.value.genesis.clients.length : undefined;
   // One of them may be the gateway's.

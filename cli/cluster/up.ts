@@ -1,7 +1,10 @@
 /** `juno up`: runs all nodes of a cluster on this machine, and creates the cluster first if there is none. */
+
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { newApplicationCopy } from "../../cluster/ops/init/write-cluster.ts";
+import { capacityHere, flawOfCapacity, memoryWarning } from "../../cluster/ops/launch/capacity.ts";
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
 import { lockForLauncher } from "../../cluster/ops/launch/launcher-lock.ts";
 import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
@@ -13,7 +16,7 @@ import { type NodeConfig, readNodeConfig } from "../../config/node-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault } from "./init.ts";
+import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault, sharingLine } from "./init.ts";
 import { upDetached } from "./up-detached.ts";
 import { engineOverrides, flawOfFlags } from "./up-flags.ts";
 import { findGateway } from "./up-gateway.ts";
@@ -25,6 +28,7 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
   const { stderr } = this.process;
   const isNew = !existsSync(join(flags.dir, "genesis.json"));
   const { nodes: count = nodesDefault, clients = clientsDefault } = flags;
+  const copies = newApplicationCopy(flags.dir);
   const layout = isNew
     ? await initCluster({ ...flags, nodes: count, clients, admins: adminsDefault, gateway: true })
     : findCluster(flags.dir);
@@ -41,16 +45,22 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
   const configs = readAll(layout.value, env);
   const flaw = configs.ok && !isNew ? flawOfFlags(flags, layout.value, configs.value) : undefined;
   if (!configs.ok || flaw !== undefined) {
+    if (isNew) removeCluster(layout.value, copies);
     fail(this, exitCodes.usage, configs.ok ? `${flaw}` : configs.reason);
     return;
   }
   const obstacle = await obstacleFor(configs.value);
-  if (obstacle !== undefined) {
-    if (isNew) removeCluster(layout.value);
-    fail(this, exitCodes.failed, explain(obstacle, flags.dir, isNew));
+  const capacity = capacityHere();
+  const refusal = obstacle === undefined ? flawOfCapacity(nodes.length, capacity) : explain(obstacle, flags.dir, isNew);
+  if (refusal !== undefined) {
+    if (isNew) removeCluster(layout.value, copies);
+    fail(this, exitCodes.failed, refusal);
     return;
   }
-  if (isNew) stderr.write(`Created a cluster of ${counted(nodes.length)} in ${dir}\n`);
+  const warning = memoryWarning(nodes.length, capacity);
+  if (warning !== undefined) stderr.write(`warning: ${warning}\n`);
+  if (isNew)
+    stderr.write(`Created a cluster of ${counted(nodes.length)} in ${dir}\n${sharingLine(flags, nodes.length)}`);
   const next = flags.detach ? "" : ` Next, in another terminal: ${commandLine("repl", "--dir", flags.dir)}`;
   stderr.write(
     `Starting ${counted(nodes.length)} of ${dir}.${next}\nEach node's folder also keeps its log, in node.log.\n`,
@@ -101,9 +111,12 @@ function readAll({ nodes }: ClusterLayout, env: NodeJS.ProcessEnv): Checked<Node
 }
 
 /** Removes a new cluster whose nodes could not start, so that the next attempt can choose other ports. */
-function removeCluster({ dir, genesis, nodes, clients, admins, gateway }: ClusterLayout): void {
+function removeCluster(
+  { dir, genesis, nodes, clients, admins, gateway }: ClusterLayout,
+  copies: readonly string[],
+): void {
   const members = [...nodes, ...clients, ...admins].map((one) => one.dir);
-  for (const path of [genesis, ...members, dirname(gateway)]) {
+  for (const path of [genesis, ...members, dirname(gateway), ...copies]) {
     rmSync(path, { recursive: true, force: true });
   }
   if (readdirSync(dir).length === 0) rmdirSync(dir);

@@ -240,7 +240,11 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             placeholder: "index",
             optional: true,
           },
-          application: { ...applicationFlag, brief: "With --ledger: the cluster's module, if it runs an application" },
+          application: {
+            ...applicationFlag,
+            variadic: true,
+            brief: "With --ledger: the cluster's application; repeat it for each version",
+          },
           ledger: {
             kind: "parsed",
             parse: pathOf,

@@ -185,7 +185,10 @@ async function checkAgainstCluster(context: Context, flags: SendFlags, modules: 
     return fail(context, exitCodes.failed, "the cluster does not list its modules: --check needs nodes of version 0.3");
   const binder = createBinder(sourceFinder(modules), published.rules, published.modules);
   for (const module of modules) {
-    const verdict = checkNext(context, binder, forRules(context, binder, module));
+    // The rules limit only a standard module's first version. The admins' upgrade sends the newest text under any rules.
+    loadPaths(binder, [module.path]);
+    const isUpgrade = module.path === "std/books" && binder.known.versions.has(module.path);
+    const verdict = checkNext(context, binder, isUpgrade ? module : forRules(context, binder, module));
     if (!verdict.ok) return fail(context, exitCodes.failed, verdict.reason);
     context.process.stdout.write(`${module.file}: ${verdict.value}; nothing was sent\n`);
     context.process.stderr.write(openProcs(binder, module.path));

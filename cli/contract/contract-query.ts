@@ -5,7 +5,7 @@ import type { Answer } from "../../client/queries.ts";
 import { queryWithReceipt, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/replica/state-at.ts";
-import { loadBoundApplication } from "../../config/files/application-file.ts";
+import { loadNamedVersions } from "../../config/files/application-file.ts";
 import { resolveNames, warningsOfNames } from "../../hopper/json/member-names.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
@@ -24,7 +24,7 @@ export type QueryFlags = ClientFlags &
     readonly output: OutputForm;
     readonly atLeast?: number;
     readonly ledger?: readonly string[];
-    readonly application?: string;
+    readonly application?: readonly string[];
     readonly at?: number;
     readonly receipt?: string;
   };
@@ -84,12 +84,13 @@ async function askLedger(
 ): Promise<void> {
   const audited = await ledgerToAudit(context, flags, flags.ledger);
   if (audited === undefined) return;
-  const loaded = await loadBoundApplication(audited.genesis, flags.application, "--application");
+  const loaded = await loadNamedVersions(audited.genesis, flags.application ?? []);
   if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
   const { stdout, stderr, env } = context.process;
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   const state = stateAt({ ...audited, onProgress: progress.update }, flags.at);
   progress.finish();
+  if (!state.ok && state.isUsage) return fail(context, exitCodes.usage, state.reason);
   if (!state.ok) {
     fail(context, flags.at === undefined ? exitCodes.verification : exitCodes.failed, state.reason);
     return;

@@ -1,7 +1,7 @@
 /** `juno send`: sends commands, one after the other. */
 
 import type { JunoClient } from "../../client/client.ts";
-import { ReadOnly, StillPending } from "../../client/job.ts";
+import { ClusterReplaced, ReadOnly, StillPending } from "../../client/job.ts";
 import { hasApplication } from "../../client/open-client.ts";
 import { receiptOfResult } from "../../client/receipts/with-receipt.ts";
 import type { ShownOutcome } from "../../client/shown-outcome.ts";
@@ -82,6 +82,7 @@ export async function sendInOrder(
       items.push({ ...outcome, ...typedOutcome({ ...outcome, changes: outcome.diff }) });
     } catch (error) {
       if (!(error instanceof StillPending)) throw error;
+      if (error instanceof ClusterReplaced) context.process.stderr.write(`${error.message}\n`);
       const readOnly = error instanceof ReadOnly ? { readOnly: error.reason } : {};
       items.push({ request: error.requests[0] ?? null, pending: true, ...readOnly });
       break;

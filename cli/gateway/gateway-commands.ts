@@ -99,7 +99,7 @@ const ledgers = {
   kind: "array",
   minimum: 1,
   parameter: {
-    brief: "Archives, backups or ledgers, their folders, or nodes' folders",
+    brief: "Archives, backups or ledgers, their folders, or folders of nodes or gateways",
     placeholder: "path",
     parse: pathOf,
   },

@@ -8,7 +8,8 @@ import { archivesOfNode } from "../../cluster/ops/recover/old-cluster.ts";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
 import { spansText } from "../../cluster/replica/spans.ts";
 import { readClientConfig } from "../../config/client-config.ts";
-import { loadApplication } from "../../config/files/application-file.ts";
+import { loadForReplay } from "../../config/files/application-file.ts";
+import { addedVersions } from "../../config/files/application-versions.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
@@ -16,6 +17,7 @@ import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { serveOffline } from "../../gateway/offline-gateway.ts";
 import { type Imported, type ImportOptions, importHistory } from "../../gateway/replica/history/import-history.ts";
+import { isGatewayData } from "../../gateway/replica/history/other-gateway.ts";
 import { readBackup } from "../../ledger/backup/restore.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { originIndexOf } from "../../wire/genesis.ts";
@@ -37,8 +39,8 @@ export function gatewayImport(this: Context, flags: ImportFlags, ...paths: strin
     const { env, stdout } = this.process;
     const { gateway } = required(readGatewayConfig(flags.config, env, {}));
     const { genesis } = required(readGenesisFile(required(readClientConfig(gateway.client, env, {})).client.genesis));
-    for (const file of [gateway.application ?? [], flags.application ?? []].flat())
-      required(await loadApplication(file));
+    const versions = addedVersions(gateway.application).map(({ path }) => path);
+    required(await loadForReplay([gateway.application ?? [], versions, flags.application ?? []].flat()));
     const geneses = (flags.genesis ?? []).map((file) => required(readGenesisFile(file)).genesis);
     const files = ledgerFiles(this, paths);
     const { added, lacked, last, refused } = await runImport(this, { data: gateway.data, genesis, geneses, files });
@@ -53,7 +55,7 @@ export function gatewayImport(this: Context, flags: ImportFlags, ...paths: strin
 export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: string[]): Promise<void> {
   return reportingErrors(this, async () => {
     const { stdout, stderr } = this.process;
-    for (const file of flags.application ?? []) required(await loadApplication(file));
+    required(await loadForReplay(flags.application ?? []));
     const geneses = flags.genesis.map((file) => required(readGenesisFile(file)).genesis);
     const genesis = geneses.reduce((newest, one) => (originIndexOf(one) > originIndexOf(newest) ? one : newest));
     const files = ledgerFiles(this, paths);
@@ -81,7 +83,10 @@ export async function runImport(
   { process: { stderr, env } }: Context,
   options: Omit<ImportOptions, "verify" | "onProgress" | "onWarning"> & { readonly signal?: AbortSignal },
 ): Promise<Imported> {
-  const inBackups = options.files.map(readBackup).flatMap((one) => (one.ok ? one.value.genesis : []));
+  const inBackups = options.files
+    .filter((file) => !isGatewayData(file))
+    .map(readBackup)
+    .flatMap((one) => (one.ok ? one.value.genesis : []));
   let shown: { readonly step: string; readonly total: number; readonly bar: Progress } | undefined;
   return await importHistory({
     ...options,
@@ -102,17 +107,26 @@ export async function runImport(
   }).finally(() => shown?.bar.finish());
 }
 
-/** A folder stands for the ledger files in it, and a node's folder for its store and its archives. */
+/** A folder stands for the ledger files in it, a node's folder for its store and its archives, and a gateway's for its data folder. */
 function ledgerFiles({ process: { env } }: Context, paths: readonly string[]): string[] {
   const files = paths.flatMap((path) => {
     if (!existsSync(path)) throw new Stop(`${path}: there is no such file or folder`);
     if (!statSync(path).isDirectory()) return path;
     const config = join(path, "config.toml");
+    // A copy's configuration may still name the original's data.
+    const data = [path, join(path, "data")].find(isGatewayData);
+    if (data !== undefined) return data;
+    const gateway = readGatewayConfig(config, {}, {});
+    if (gateway.ok) {
+      if (isGatewayData(gateway.value.gateway.data)) return gateway.value.gateway.data;
+      throw new Stop(`the gateway of ${path} has no history in ${gateway.value.gateway.data}: name its data folder`);
+    }
     const node = existsSync(config) ? required(readNodeConfig(config, env, {})) : undefined;
     if (node !== undefined) return [join(node.node.data, "ledger.sqlite"), ...archivesOfNode(node)];
     const own = readdirSync(path).flatMap((name) => (name.endsWith(".sqlite") ? join(path, name) : []));
     const all = [...own, ...archivesIn(path)];
-    if (all.length === 0) throw new Stop(`${path} has no ledger files: name a node's folder, archives or backups`);
+    if (all.length === 0)
+      throw new Stop(`${path} has no ledger files: name a node's or a gateway's folder, archives or backups`);
     return all;
   });
   return [...new Set(files.map((file) => resolve(file)))];

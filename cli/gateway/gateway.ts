@@ -34,9 +34,11 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
     onNote: (level, text) => logger[level](text),
     onAccess: (access) => logger.info(access, "request"),
     source: { file: flags.config, read },
+    signal: signals.stop,
   });
   if (!started.ok) {
     signals.dispose();
+    if (started.lacksVersion && signals.stop.aborted) return;
     fail(this, started.configuration ? exitCodes.usage : exitCodes.failed, started.reason);
     return;
   }

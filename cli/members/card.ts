@@ -91,7 +91,7 @@ export async function makeMember(
   folders: MemberFolders,
   current: Configuration,
   kind: Kind,
-  flags: Partial<NodeCardFlags>,
+  flags: Partial<NodeCardFlags> & { readonly replaces?: number },
 ): Promise<Checked<NewMember>> {
   const flaw = flags.name === undefined ? undefined : flawOfName(flags.name);
   if (flaw !== undefined) return { ok: false, reason: flaw };
@@ -108,7 +108,9 @@ export async function makeMember(
   const { id = isElsewhere ? randomInt(randomIdsFrom, memberIdsMax) : number, host = "127.0.0.1", basePort } = flags;
   const named = { id, name: flags.name ?? `${kind}${flags.id ?? number}` };
   if (kind === "client") return newClient(site, current, named);
-  return kind === "admin" ? newAdmin(site, current, named) : newNode(site, current, named, { host, basePort });
+  return kind === "admin"
+    ? newAdmin(site, current, named)
+    : newNode(site, current, named, { host, basePort, replaces: flags.replaces });
 }
 
 /** A number that is free as an id and in a name. Members with a folder here may not be in the configuration yet. */

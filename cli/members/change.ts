@@ -1,7 +1,9 @@
 /** `juno change`: shows, signs and submits a change that several members approve. */
+
 import { readMemberFolders } from "../../config/files/member-folders.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { checksFor } from "../../pools/change-checks.ts";
+import { versionOf } from "../../wire/application-version.ts";
 import type { Change, Step } from "../../wire/change.ts";
 import { approvalsNeeded } from "../../wire/next-configuration.ts";
 import { type Context, fail } from "../context.ts";
@@ -12,6 +14,7 @@ import { describeChange, listOf, showIndex } from "./change/describe.ts";
 import { approversIn, type Opened, type OperatorFlags, withOperator } from "./change/open-operator.ts";
 import { approveAndSend, type ChangeFlags, isSafe } from "./change/run-change.ts";
 import { checkSteps } from "./change/steps.ts";
+import { passesTrial } from "./change/try-version.ts";
 
 export type ShowFlags = OperatorFlags & { readonly output: OutputForm };
 
@@ -58,6 +61,8 @@ export async function changeSubmit(this: Context, flags: ChangeFlags, file: stri
     const next = checkSteps(checksFor(opened.folders.clusterId), configuration, steps);
     if (!next.ok) return fail(this, exitCodes.failed, next.reason);
     for (const line of describeChange(configuration, change)) this.process.stderr.write(`${line}\n`);
+    const version = versionOf(change);
+    if (version !== undefined && !(await passesTrial(this, flags, opened, version))) return;
     if (isSafe(this, flags, opened, next.value)) await approveAndSend(this, flags, opened, change, file);
   });
 }

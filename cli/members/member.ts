@@ -62,7 +62,11 @@ export async function memberReplace(this: Context, flags: ReplaceFlags, name: st
       return card.ok ? withAddresses(opened, steps.stepsToReplace(configuration, name, card.value)) : card;
     }
     const host = flags.host ?? hostOf(opened.addresses.get(old.value.member.id)?.peers ?? old.value.member.peers);
-    const created = await makeMember(opened.folders, configuration, "node", { ...flags, host });
+    const created = await makeMember(opened.folders, configuration, "node", {
+      ...flags,
+      host,
+      replaces: old.value.member.id,
+    });
     if (!created.ok) return created;
     made = created.value;
     const card = cardOf(opened.folders, "node", created.value);

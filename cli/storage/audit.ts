@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { flawOfOrigin } from "../../cluster/ops/recover/check-origin.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
-import { loadApplication } from "../../config/files/application-file.ts";
+import { loadForReplay } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { usableProcessors } from "../../config/processors.ts";
@@ -20,7 +20,7 @@ import { auditInParallel } from "./parallel-audit.ts";
 
 export type AuditFlags = TrustedGenesis & {
   readonly output: OutputForm;
-  readonly application?: string;
+  readonly application?: readonly string[];
   readonly origin?: readonly string[];
   readonly engine: EngineName;
   readonly threads?: number;
@@ -56,26 +56,29 @@ async function auditOrigin(
   context: Context,
   paths: readonly string[],
   { genesis: successor, verify }: Pick<FilesOptions, "genesis" | "verify">,
-  application: string | undefined,
+  application: readonly string[] = [],
 ): Promise<void> {
   const { env, stderr } = context.process;
   const old = findOldCluster(paths, undefined, env);
   if (!old.ok) return fail(context, exitCodes.usage, old.reason);
   if (old.value.genesis.application !== undefined) {
-    if (application === undefined)
+    if (application.length === 0)
       return fail(
         context,
         exitCodes.usage,
         "--origin runs the previous cluster's application; if you trust its file, name it with --application",
       );
-    const loaded = await loadApplication(application, old.value.genesis);
+    const loaded = await loadForReplay(application, old.value.genesis);
     if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
   }
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
-  const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning });
+  const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning }).catch(
+    (error: Error) => error,
+  );
   progress.finish();
-  if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
+  if (flaw instanceof Error) fail(context, exitCodes.usage, flaw.message);
+  else if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
   else stderr.write(`origin: the log and state of the previous cluster, up to index ${successor.origin?.index}\n`);
 }
 

@@ -72,7 +72,8 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       },
       replayWith: {
         ...applicationFlag,
-        brief: "The module that replays the old log, if --application is a new version",
+        variadic: true,
+        brief: "A module that replays the old log; repeat it for each version",
       },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },

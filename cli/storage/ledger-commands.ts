@@ -35,7 +35,11 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
         optional: true,
         variadic: true,
       },
-      application: { ...applicationFlag, brief: "With --origin: the module that replays the previous cluster's log" },
+      application: {
+        ...applicationFlag,
+        variadic: true,
+        brief: "With --origin: the previous cluster's module; repeat it for each version",
+      },
       engine: {
         kind: "enum",
         values: engineNames,

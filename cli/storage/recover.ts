@@ -6,7 +6,12 @@ import { findOldCluster, type OldCluster } from "../../cluster/ops/recover/old-c
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
 import { spansText, uncovered } from "../../cluster/replica/spans.ts";
-import { type LoadedApplication, loadApplication, loadBoundApplication } from "../../config/files/application-file.ts";
+import {
+  type LoadedApplication,
+  loadApplication,
+  loadForReplay,
+  loadNamedVersions,
+} from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { commandLine } from "../../config/juno-command.ts";
@@ -34,7 +39,7 @@ export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> &
     readonly tls?: boolean;
     readonly hosts?: readonly string[];
     readonly genesis?: string;
-    readonly replayWith?: string;
+    readonly replayWith?: readonly string[];
   };
 
 export async function recover(this: Context, flags: RecoverFlags, ...paths: string[]): Promise<void> {
@@ -62,12 +67,14 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
     copyGatewayKeys: (from, to, index) => copyGatewayKeys(from, to, index, onWarning),
   });
   progress.finish();
-  if (!made.ok) return fail(this, exitCodes.failed, made.reason);
+  if (!made.ok) return fail(this, made.isUsage ? exitCodes.usage : exitCodes.failed, made.reason);
   stdout.write(`${[...summary(made.value), ...keysInForce(made.value)].join("\n")}\n`);
   const data = old.value.gateway?.config.gateway.data;
   const reached = Math.max(0, ...(data === undefined ? [] : copiesIn(data)).map(({ last }) => last));
   if (reached > made.value.index)
     onWarning(`the gateway has entries up to ${reached}: to keep them, recover again with ${data} as a source`);
+  // The successor's own part of the history begins with its module.
+  if (application.value !== undefined) await loadApplication(application.value);
   stdout.write(`${(await carryHistory(this, old.value, made.value)).join("\n")}\n`);
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
 }
@@ -98,16 +105,20 @@ function copyGatewayKeys(from: string, to: string, index: number, warn: (text: s
 /** Loads the module that replays the old log, and returns that of the successor. */
 async function loadApplications(
   old: Genesis,
-  { application, replayWith }: RecoverFlags,
+  { application, replayWith = [] }: RecoverFlags,
 ): Promise<Checked<LoadedApplication | undefined>> {
-  if (replayWith === undefined) return loadBoundApplication(old, application, "--application");
+  if (replayWith.length === 0) {
+    const named = await loadNamedVersions(old, application === undefined ? [] : [application]);
+    if (!named.ok) return named;
+    return application === undefined ? { ok: true, value: undefined } : loadApplication(application);
+  }
   if (old.application === undefined || application === undefined)
     return {
       ok: false,
       reason: "--replay-with: needs a cluster that runs an application, and its new version as --application",
     };
   const next = await loadApplication(application);
-  const replaying = await loadApplication(replayWith, old);
+  const replaying = await loadForReplay(replayWith, old);
   return replaying.ok ? next : replaying;
 }
 

@@ -34,7 +34,7 @@ export type Numbering = NumberingParts & {
   isGraceOver: boolean;
   /** The highest number of a command that took effect; undefined if the cluster does not say. */
   usedByCommands: number | undefined;
-  /** When a command was last numbered. */
+  /** When a command was last numbered or answered. */
   busyAt: number;
   lastQuery: number;
   lastAsked: number;
@@ -83,6 +83,14 @@ export function renewNumbersAfterRest(numbering: Numbering, now: number): void {
   const { isReady, usedByCommands, busyAt } = numbering;
   if (isReady && usedByCommands !== undefined && now - busyAt > restMs) renewNumbers(numbering, now);
   numbering.busyAt = now;
+}
+
+/**
+ * Waiting for a slow answer is no rest: asking all validators after each would add to their load. A very late answer may be an old one,
+ * and shows nothing about the numbers in use.
+ */
+export function countAnswer(numbering: Numbering, sentAt: number, now: number): void {
+  numbering.busyAt = Math.max(numbering.busyAt, Math.min(now, sentAt + restMs));
 }
 
 /** A connection to this node has opened. */

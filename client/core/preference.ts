@@ -3,8 +3,8 @@
  * but the leader saves a hop and a signature check. So the choice is the leader that f+1 validators name. Without one that the client
  * can use, the validators take turns: a single node can neither attract commands nor keep them.
  *
- * A validator that was silent when chosen is avoided for some agreements, for more of them each time, or until all have been silent. So a
- * leader that was only busy soon gets commands directly again, and one that ignores them costs few timeouts.
+ * A client never leaves a connected leader: a busy one would only get the same commands as relays, and followers replace a faulty one.
+ * Any other validator that was silent when chosen is avoided for some agreements, for more of them each time, or until all have been silent.
  */
 import type { NodeId } from "../../wire/types.ts";
 
@@ -84,10 +84,11 @@ function isAvoided({ silent }: Preference, node: NodeId): boolean {
   return silence !== undefined && silence.agreements < silence.avoidedFor;
 }
 
-/** The chosen validator did not get commands through: chooses another one, if there is one. */
+/** The chosen validator did not get commands through: chooses another one, unless it leads. */
 export function chooseAnother(preference: Preference): void {
   const { chosen, connected, silent } = preference;
   if (chosen !== undefined) {
+    if (chosen === preference.leader) return;
     const before = silent.get(chosen)?.avoidedFor;
     const avoidedFor = before === undefined ? avoidedForFirst : Math.min(before * avoidedForGrowth, avoidedForMax);
     silent.set(chosen, { avoidedFor, agreements: 0 });
@@ -108,7 +109,7 @@ export function rotate(preference: Preference, now: number): void {
 export function chosenNode(preference: Preference): NodeId | undefined {
   const { begun, connected, needed, leader } = preference;
   if (!begun || connected.size < needed) return undefined;
-  if (leader !== undefined && connected.has(leader) && !isAvoided(preference, leader)) preference.chosen = leader;
+  if (leader !== undefined && connected.has(leader)) preference.chosen = leader;
   if (preference.chosen === undefined) chooseNext(preference);
   return preference.chosen;
 }

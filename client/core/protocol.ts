@@ -56,6 +56,8 @@ export type Effect =
   | { readonly kind: "configured"; readonly inForce: InForce; readonly proof: ConfigurationProof }
   /** f+1 of its validators have confirmed this configuration: the host may store it. */
   | { readonly kind: "confirmed"; readonly inForce: InForce }
+  /** Another cluster answers at the validators' addresses: the host ends the jobs and queries under way. */
+  | { readonly kind: "replaced" }
   /** Validators confirm two different changes, so nothing that they say can be believed: the host closes the client. */
   | { readonly kind: "conflict"; readonly reason: string };
 

@@ -23,7 +23,7 @@ import type { Emit } from "./protocol.ts";
 export type Query = {
   readonly question: Uint8Array;
   /** The answer is from this log index or a later one. */
-  readonly atLeast: number;
+  atLeast: number;
   readonly withFrames: boolean;
   /** How far ahead the next round asks. */
   margin: number;
@@ -77,6 +77,8 @@ export type Queries = QueryParts & {
   wideUntil: number;
   /** After validators before 0.3 have answered, questions have the plain form until this time. */
   plainUntil: number;
+  /** The highest log index of an agreed result or answer. f+1 validators that lag could otherwise agree on an older state. */
+  seenIndex: number;
 };
 
 /** Frames may be lost, and validators may have no answer: after this time all are asked again. */
@@ -106,11 +108,22 @@ export function createQueries(parts: QueryParts): Queries {
     quickest: [],
     wideUntil: never,
     plainUntil: never,
+    seenIndex: 0,
   };
 }
 
 export function createQuery(question: Uint8Array, atLeast = 0, withFrames = false): Query {
   return { question, atLeast, withFrames, margin: 0, round: undefined, earlier: [] };
+}
+
+/** Its answer will not be older than anything that this client has seen by now. */
+export function addQuery(queries: Queries, query: Query): void {
+  query.atLeast = Math.max(query.atLeast, queries.seenIndex);
+  queries.waiting.add(query);
+}
+
+export function raiseSeenIndex(queries: Queries, index: number): void {
+  if (index > queries.seenIndex) queries.seenIndex = index;
 }
 
 export function forgetQuery(queries: Queries, query: Query): void {
@@ -276,6 +289,7 @@ function finishRound(
   const frames = query.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
   const nodes = equal.map(([node]) => node);
   if (!isNarrow) queries.quickest = nodes;
+  raiseSeenIndex(queries, index);
   const inner = added === undefined ? outcome : outcome.slice(added.length);
   queries.emit({ kind: "answered", query, answer: { index, outcome: inner, nodes: [...nodes], ...frames } });
 }

@@ -6,7 +6,7 @@
  * requests that were first sent long after it are settled. Repeats go out in chunks. They stop as soon as answers come again,
  * unless the requests are probably lost.
  */
-import type { NodeId, RequestId } from "../../wire/types.ts";
+import type { RequestId } from "../../wire/types.ts";
 import type { Agreement } from "./matching.ts";
 import type { Pending, Request } from "./pending.ts";
 
@@ -14,7 +14,7 @@ export type RetryLimits = {
   /** Milliseconds of silence before the first repeat; each further silent round doubles it, up to `maxMs`. */
   readonly minMs: number;
   readonly maxMs: number;
-  /** A command that has had no answer for this long is shown to all validators. */
+  /** A command that has had no answer for this long is shown to a witness (witnesses.ts). */
   readonly lateMs: number;
   /** The most commands, and bytes of them, that one call of `dueRequests` returns. */
   readonly chunkRequestsMax: number;
@@ -43,13 +43,15 @@ export type Retry = {
   /** Of the present round, or of the last one. */
   roundKind: RoundKind;
   agreedAt: number;
-  /** The oldest and the newest of the requests that were last shown to all validators, and when. */
+  /** How long the last settled request took. */
+  answerMs: number;
+  /** The oldest and the newest of the requests that were last shown to a witness, and when. */
   lateRequest: RequestId;
   shownUpTo: number;
   lateAt: number;
   /** The first request for which there was no room when several were shown. */
   unshown: RequestId | undefined;
-  /** Late requests in a row, apart from those that the leader was the first to answer. */
+  /** Late requests in a row. */
   lateInRow: number;
 };
 
@@ -75,6 +77,7 @@ export function createRetry(limits: RetryLimits): Retry {
     isRoundDue: false,
     roundKind: "silence",
     agreedAt: never,
+    answerMs: 0,
     shownUpTo: 0,
     lateRequest: 0 as RequestId,
     lateAt: never,
@@ -98,13 +101,14 @@ export function repeatAll(retry: Retry): void {
 }
 
 /**
- * Agreements end the silence, except those on late requests: these succeeded because all validators got them, and the
+ * Agreements end the silence, except those on late requests: these succeeded because a witness got them, and the
  * others may be lost.
  */
 export function endSilence(retry: Retry, agreements: readonly Agreement[], now: number): void {
   if (agreements.length === 0) return;
   for (const { firstSentAt } of agreements) retry.frontier = Math.max(retry.frontier, firstSentAt);
   retry.agreedAt = now;
+  retry.answerMs = now - retry.frontier;
   if (retry.roundKind === "probe") retry.isRoundDue = true;
   if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
@@ -125,7 +129,7 @@ type Due = {
 };
 
 /**
- * The requests to show to all validators now: they replace a leader that delays commands only if they know such commands. Once the oldest
+ * The requests to show to a witness now: followers replace a leader that delays commands only if they know such commands. Once the oldest
  * request is `lateMs` old, all are shown, as far as there is room. This does not count as a repeat.
  */
 export function lateRequests(retry: Retry, pending: Pending, now: number): RequestId[] {
@@ -157,16 +161,9 @@ export function lateRequests(retry: Retry, pending: Pending, now: number): Reque
   return shown;
 }
 
-/**
- * True if another validator may be a better choice. After several late requests in a row, they may have succeeded only because all
- * validators got them; `leader` is the chosen validator if it leads, and then it is only busy if it answers first.
- */
-export function isChosenLate(
-  retry: Retry,
-  { request, nodes: [first] }: Agreement,
-  leader: NodeId | undefined,
-): boolean {
-  if (request !== retry.lateRequest || first === leader) retry.lateInRow = 0;
+/** True if another validator may be a better choice: several late requests in a row may have succeeded only because a witness got them. */
+export function isChosenLate(retry: Retry, request: RequestId): boolean {
+  if (request !== retry.lateRequest) retry.lateInRow = 0;
   else retry.lateInRow++;
   if (retry.lateInRow < lateInRowMax) return false;
   retry.lateInRow = 0;
@@ -176,7 +173,7 @@ export function isChosenLate(
 /** The requests to repeat now; to be called often, some twenty times a second. */
 export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
-  const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
+  const silent = retry.round.length === 0 && now - retry.quietSince >= silenceMs(retry);
   if (silent || retry.isRoundDue) {
     const [oldest = retry.lateRequest] = pending.requests.keys();
     retry.roundKind = nextRoundKind(retry, oldest);
@@ -191,6 +188,11 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
     return { requests: requests.taken, silent };
   }
   return { requests: nextChunk(retry, pending, skippedRequests(retry, pending, now), now).taken, silent: false };
+}
+
+/** After slow answers a silence has to last longer, up to three times: repeats would slow an overloaded cluster further. */
+function silenceMs({ limits, silentRounds, answerMs }: Retry): number {
+  return Math.max(delayMs(limits, silentRounds), Math.min(3 * answerMs, 3 * limits.minMs, limits.maxMs));
 }
 
 function nextRoundKind(retry: Retry, oldest: RequestId): RoundKind {

@@ -9,10 +9,11 @@ import type { Pending } from "./pending.ts";
 import type { Preference } from "./preference.ts";
 
 export type SpareNodes = {
+  readonly stuckMs: number;
   nodes: readonly NodeId[];
   /** While there are spare nodes: when all are asked again. Otherwise: the earliest time to choose some. */
   until: number;
-  /** The requests that have some answers but too few, and since when. */
+  /** The requests that have some answers but too few, and until when they wait. */
   stuck: ReadonlyMap<RequestId, number>;
   /** How long all validators answer after the next missing answer. */
   pauseMs: number;
@@ -22,8 +23,10 @@ export type SpareNodes = {
 
 /** After this time the fastest validators are chosen again. */
 export const spareMs = 30_000;
-/** The longest wait for further answers after the first one. */
+/** The wait for further answers after the first one, at `timeoutScale` 1. */
 export const stuckMs = 250;
+/** In a slow cluster answers are further apart. So the wait is as long as the first answer took, up to this multiple of `stuckMs`. */
+const stuckFactorMax = 8;
 /** After a missing answer, all validators answer for so long. It doubles each time, since a liar may be chosen again. */
 export const pauseMsMin = 2_000;
 const pauseMsMax = 600_000;
@@ -33,8 +36,8 @@ export const sparingRequestsMax = 64;
 /** After so many agreements in a row with the leader, the other validators are too slow to do without it. */
 export const passedMax = 8;
 
-export function createSpareNodes(): SpareNodes {
-  return { nodes: [], until: 0, stuck: new Map(), pauseMs: pauseMsMin, passed: 0 };
+export function createSpareNodes(waitMs: number = stuckMs): SpareNodes {
+  return { stuckMs: waitMs, nodes: [], until: 0, stuck: new Map(), pauseMs: pauseMsMin, passed: 0 };
 }
 
 /**
@@ -66,16 +69,20 @@ export function endOfSpare(spare: SpareNodes, { requests }: Pending, now: number
   if (spare.nodes.length === 0) return undefined;
   if (now >= spare.until || requests.size > sparingRequestsMax) return "over";
   const stuck = new Map<RequestId, number>();
-  for (const [request, { claims }] of requests)
-    if (claims.length > 0) stuck.set(request, spare.stuck.get(request) ?? now);
+  for (const [request, { claims, firstSentAt }] of requests) {
+    if (claims.length === 0) continue;
+    const waitMs = Math.min(Math.max(spare.stuckMs, now - firstSentAt), stuckFactorMax * spare.stuckMs);
+    stuck.set(request, spare.stuck.get(request) ?? now + waitMs);
+  }
   spare.stuck = stuck;
-  return stuck.values().some((since) => now - since >= stuckMs) ? "missing" : undefined;
+  return stuck.values().some((until) => now >= until) ? "missing" : undefined;
 }
 
 /** The leader has really changed, so no validator was at fault: takes back the last doubling of the pause. */
 export function shortenPause(spare: SpareNodes, now: number): void {
   spare.pauseMs = Math.max(spare.pauseMs / 2, pauseMsMin);
-  if (spare.nodes.length === 0 && spare.pauseMs === pauseMsMin) spare.until = Math.min(spare.until, now + stuckMs);
+  if (spare.nodes.length === 0 && spare.pauseMs === pauseMsMin)
+    spare.until = Math.min(spare.until, now + spare.stuckMs);
 }
 
 /** Returns the nodes that were spare. */
@@ -87,7 +94,7 @@ export function endSpare(spare: SpareNodes, end: SpareEnd, now: number): readonl
   // A liar can cause an early end, so only the full time shortens the pause.
   if (end === "over" && now >= spare.until) spare.pauseMs = Math.max(spare.pauseMs / 2, pauseMsMin);
   // The next choice should follow an agreement that all validators took part in.
-  spare.until = now + (end === "missing" ? spare.pauseMs : stuckMs);
+  spare.until = now + (end === "missing" ? spare.pauseMs : spare.stuckMs);
   if (end === "missing") spare.pauseMs = Math.min(2 * spare.pauseMs, pauseMsMax);
   return nodes;
 }

@@ -16,8 +16,15 @@ import { createPump, type Pump } from "./pump.ts";
 import { createQueries, type Queries } from "./queries.ts";
 import { createRetry, type Retry, type RetryLimits } from "./retry.ts";
 import { createSpareNodes, type SpareNodes } from "./spare-nodes.ts";
+import { createWitnesses, type Witnesses } from "./witnesses.ts";
 
-export type Limits = PendingLimits & RetryLimits;
+export type Limits = PendingLimits &
+  RetryLimits & {
+    /** The wait for further answers before spare validators are asked again. */
+    readonly stuckMs?: number;
+    /** For the host: the wait for any frame before it checks a connection. */
+    readonly checkMs?: number;
+  };
 
 export type Config = Omit<MatchingConfig, "validators"> & {
   /** The configuration to begin with. */
@@ -47,12 +54,15 @@ export type State = {
   readonly retry: Retry;
   readonly preference: Preference;
   readonly spare: SpareNodes;
+  readonly witnesses: Witnesses;
   readonly length: LengthWish;
   readonly pump: Pump;
   readonly queries: Queries | undefined;
   readonly poller: ConfigurationPoller | undefined;
   /** The first bytes of frames with entries of the log, which only the host reads. */
   readonly logPrefix: Uint8Array;
+  /** How often in a row the node at each address has said that it belongs to another cluster. */
+  readonly notices: Map<NodeId, number>;
   tickedAt: number | undefined;
   /** From the first connection until the others have had their time. */
   grace: "unbegun" | number | "over";
@@ -90,12 +100,14 @@ export function createState(config: Config): State {
   };
   return {
     ...{ config, effects, emit, validators, pending, matching, retry, preference },
-    spare: createSpareNodes(),
+    spare: createSpareNodes(limits.stuckMs),
+    witnesses: createWitnesses(config.client ?? 0),
     length: createLengthWish(),
     pump: createPump({ pending, retry, preference, signing, emit }),
     queries: signing && createQueries({ config: members, numbering: signing.numbering, emit }),
     poller: pollerOf(config, emit),
     logPrefix: signedPrefix("logResponse", config.cluster),
+    notices: new Map(),
     tickedAt: undefined,
     grace: "unbegun",
     repeated: 0,

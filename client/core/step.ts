@@ -10,12 +10,14 @@
 
 import { helloIdOf } from "../../wire/answer-tree.ts";
 import { addNode, askNext, askNode, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { otherClusterNotice } from "../../wire/other-cluster.ts";
 import { helloIdOfLength } from "../../wire/short-answers.ts";
 import { beginsWith } from "../../wire/signed-prefix.ts";
-import type { NodeId } from "../../wire/types.ts";
+import { type NodeId, sameBytes } from "../../wire/types.ts";
 import { addJob, updateWish } from "./answer-length.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
-import { addNumberSource, endNumberingGrace, finishNumbering } from "./numbering.ts";
+import { addNumberSource, countAnswer, endNumberingGrace, finishNumbering } from "./numbering.ts";
+import { countNotice } from "./other-cluster.ts";
 import {
   addConnected,
   chooseAnother,
@@ -28,11 +30,21 @@ import {
 } from "./preference.ts";
 import { type Effect, type Event, tickMs } from "./protocol.ts";
 import { cancelJob, carryCommands, resumePump, settleRequest, startJob, takeTurn } from "./pump.ts";
-import { askAgain, askNewcomer, continueQueries, fillWindow, forgetQuery, receiveAnswer } from "./queries.ts";
+import {
+  addQuery,
+  askAgain,
+  askNewcomer,
+  continueQueries,
+  fillWindow,
+  forgetQuery,
+  raiseSeenIndex,
+  receiveAnswer,
+} from "./queries.ts";
 import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequests, repeatAll } from "./retry.ts";
 import { markRecorded, repeatRequests, sendSigned, sendUpTo } from "./send-in-order.ts";
 import { chooseSpare, endOfSpare, endSpare, type SpareEnd, shortenPause, sparingRequestsMax } from "./spare-nodes.ts";
 import { answeringNodes, newestOf, type State } from "./state.ts";
+import { dueWitness } from "./witnesses.ts";
 
 /** How long the first connection waits for the others before commands are sent without them. */
 const graceMs = 250;
@@ -58,7 +70,8 @@ function handle(state: State, event: Event, now: number): void {
       onClosed(state, event.node, now);
       return;
     case "frame":
-      onFrame(state, event.node, event.frame, now);
+      if (sameBytes(event.frame, otherClusterNotice)) countNotice(state, event.node);
+      else onFrame(state, event.node, event.frame, now);
       return;
     case "tick":
       onTick(state, now);
@@ -88,7 +101,7 @@ function handle(state: State, event: Event, now: number): void {
       resumePump(pump, now);
       return;
     case "ask":
-      queries?.waiting.add(event.query);
+      if (queries !== undefined) addQuery(queries, event.query);
       return;
     case "forget":
       if (queries !== undefined) forgetQuery(queries, event.query);
@@ -124,6 +137,7 @@ function onClosed(state: State, node: NodeId, now: number): void {
 
 function onFrame(state: State, node: NodeId, frame: Uint8Array, now: number): void {
   const { queries, matching, poller, preference } = state;
+  if (state.notices.size > 0) state.notices.delete(node);
   if (beginsWith(frame, state.logPrefix) || (queries !== undefined && receiveAnswer(queries, node, frame, now))) return;
   const before = newestOf(state);
   if (poller !== undefined && receiveConfiguration(poller, node, frame, now)) {
@@ -132,6 +146,7 @@ function onFrame(state: State, node: NodeId, frame: Uint8Array, now: number): vo
   }
   const named = preference.named.get(node);
   const agreements = matchFrame(matching, node, frame);
+  if (queries !== undefined) for (const { index } of agreements) raiseSeenIndex(queries, index);
   const leader = preference.named.get(node);
   if (leader !== named && leader !== undefined) followLeader(state, leader, now);
   settle(state, agreements, now);
@@ -167,13 +182,12 @@ function settle(state: State, agreements: readonly Agreement[], now: number): vo
   if (first === undefined) return;
   endSilence(retry, agreements, now);
   countAgreements(preference, agreements.length);
-  const { chosen, leader } = preference;
-  const isChosenSpare = chosen !== undefined && spare.nodes.includes(chosen);
-  if (isChosenLate(retry, first, chosen === leader ? leader : undefined)) {
-    // A spare validator is never the first to answer, so that says nothing about it.
-    if (isChosenSpare) askSpareAgain(state, "missing", now);
-    else chooseAnother(preference);
-  } else if (isChosenSpare && first.request !== retry.lateRequest) state.emit({ kind: "arrived", node: chosen });
+  if (pump.signing !== undefined) countAnswer(pump.signing.numbering, first.firstSentAt, now);
+  if (isChosenLate(retry, first.request)) chooseAnother(preference);
+  const { chosen } = preference;
+  // A command that a witness got says nothing about the link to the chosen validator.
+  if (chosen !== undefined && spare.nodes.includes(chosen) && first.request > retry.shownUpTo)
+    state.emit({ kind: "arrived", node: chosen });
   if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax)
     spareOthers(state, first, now);
   for (const agreement of agreements) settleRequest(pump, agreement, now);
@@ -218,10 +232,10 @@ function onTick(state: State, now: number): void {
   repeatRequests(pump, due.requests, preference.connected);
 }
 
-/** Sends late commands to the validators that have not got them from this client. */
-function showLateRequests({ retry, pending, preference, pump }: State, now: number): void {
-  const newest = lateRequests(retry, pending, now).at(-1);
-  if (newest !== undefined) sendUpTo(pump, preference.connected, newest);
+function showLateRequests({ retry, pending, preference, pump, witnesses }: State, now: number): void {
+  if (lateRequests(retry, pending, now).length > 0) witnesses.count = 0;
+  const witness = dueWitness(witnesses, { retry, pending, preference }, now);
+  if (witness !== undefined) sendUpTo(pump, [witness], retry.shownUpTo);
 }
 
 function askSpareAgain(state: State, end: SpareEnd, now: number): void {

@@ -33,6 +33,12 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_left", "gauge", "1 once this node has left the cluster because its state diverged twice.", [
       left === undefined ? [{}, 0] : [labelsOf(left), 1],
     ]),
+    metric(
+      "juno_disagreement_index",
+      "gauge",
+      "The index by which f+1 validators differ from this node; 0 if they do not.",
+      one(status.disagreement?.index ?? 0),
+    ),
     metric("juno_term", "gauge", "The term that this node is in.", one(status.term)),
     metric(
       "juno_hand_overs_total",
@@ -161,9 +167,9 @@ function quorumMetrics(status: NodeStatus): string[] {
   ];
 }
 
-function diskMetrics({ counters: { store = {} }, stuck }: NodeStatus): string[] {
+function diskMetrics({ counters: { store = {} }, stuck, missingApplication }: NodeStatus): string[] {
   return [
-    gauge("juno_sick", sickHelp, Number(stuck !== undefined)),
+    gauge("juno_sick", sickHelp, Number(stuck !== undefined || missingApplication !== undefined)),
     gauge(
       "juno_kept_results_bytes",
       "Size of the results kept for repeated requests, in memory and on disk.",

@@ -1,4 +1,7 @@
 /** The checks that decide whether a node is ready. */
+
+import { disagreementText } from "../../actors/applier/disagreement.ts";
+import { missingText } from "../../config/files/application-versions.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import { stuckMs } from "./limits.ts";
@@ -25,7 +28,22 @@ export function connectedValidators(
 export const sickHelp = "1 while a thread is stuck, or the disk refuses what this process needs.";
 
 export function stuckText(parts: readonly string[]): string {
-  return `no answer from ${parts.join(", ")} for more than ${stuckMs / 1000} s; check the disk`;
+  const commands = "look for commands or queries that take long";
+  // In the layout `single`, either cause stops all actors.
+  const advice = !parts.includes("applier")
+    ? "check the disk"
+    : parts.includes("log")
+      ? `${commands}, or check the disk`
+      : commands;
+  return `no answer from ${parts.join(", ")} for more than ${stuckMs / 1000} s; ${advice}`;
+}
+
+/** The failed checks that only an operator can fix. `juno status` fails with them too. */
+export function stateFaults({ disagreement, missingApplication: missing }: NodeStatus): ReadyCheck[] {
+  return [
+    ...(missing === undefined ? [] : [{ name: "application", ok: false, detail: missingText(missing) }]),
+    ...(disagreement === undefined ? [] : [{ name: "agreement", ok: false, detail: disagreementText(disagreement) }]),
+  ];
 }
 
 export function readyChecks(status: NodeStatus): ReadyCheck[] {
@@ -34,6 +52,7 @@ export function readyChecks(status: NodeStatus): ReadyCheck[] {
   return [
     ...(stuck === undefined ? [] : [{ name: "actors", ok: false, detail: stuckText(stuck) }]),
     ...(left === undefined ? [] : [{ name: "state", ok: false, detail: `differed at index ${left.index}` }]),
+    ...stateFaults(status),
     {
       name: "log",
       ok: starting === undefined,

@@ -70,6 +70,8 @@ export type HttpServer = {
   readonly address: HttpAddress;
   /** Number of open streams. */
   readonly streams: () => number;
+  /** Ends the present streams, and lets the other present requests finish. It goes on accepting requests. */
+  readonly drain: () => Promise<void>;
   /** Accepts no more connections, ends the streams, and lets the other requests finish. */
   readonly close: () => Promise<void>;
 };
@@ -120,7 +122,12 @@ export async function listenHttp(options: Options): Promise<HttpServer> {
   await once(server, "listening");
   const bound = server.address();
   const port = typeof bound === "object" && bound !== null ? bound.port : address.port;
-  return { address: { ...address, port }, streams: () => state.streams.size, close: () => close(state, server) };
+  return {
+    address: { ...address, port },
+    streams: () => state.streams.size,
+    drain: () => drain(state),
+    close: () => close(state, server),
+  };
 }
 
 /** Idle connections must not keep new callers out: when the last place is taken, the one that has been idle longest is closed. */
@@ -151,14 +158,25 @@ async function close(state: State, server: Server): Promise<void> {
   const closed = new Promise((resolve) => server.close(resolve));
   state.onDrained = () => server.closeAllConnections();
   if (state.open.size === 0) state.onDrained();
-  for (const response of state.streams) response.destroy();
-  const hurry = setTimeout(() => {
-    for (const controller of state.open.values()) controller.abort();
-  }, state.limits.drainMs);
-  const end = setTimeout(state.onDrained, state.limits.drainMs + lastAnswersMs);
+  await drain(state);
+  state.onDrained();
   await closed;
-  clearTimeout(hurry);
-  clearTimeout(end);
+}
+
+async function drain({ open, streams, limits }: State): Promise<void> {
+  const present = [...open];
+  const unfinished = () => present.filter(([response]) => open.has(response));
+  const ended = Promise.withResolvers<unknown>();
+  void Promise.all(present.map(([response]) => new Promise((resolve) => response.once("close", resolve)))).then(
+    ended.resolve,
+  );
+  for (const response of streams) response.destroy();
+  using _hurry = setTimeout(() => {
+    for (const [, controller] of unfinished()) controller.abort();
+  }, limits.drainMs);
+  using _end = setTimeout(ended.resolve, limits.drainMs + lastAnswersMs);
+  await ended.promise;
+  for (const [response] of unfinished()) response.destroy();
 }
 
 async function respond(state: State, request: IncomingMessage, response: ServerResponse): Promise<void> {

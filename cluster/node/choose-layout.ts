@@ -1,9 +1,11 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
+
 import { hostname, networkInterfaces } from "node:os";
 import { isLoopback } from "../../config/http-address.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { usableProcessors } from "../../config/processors.ts";
+import { sharedProcessors } from "../../config/shared-processors.ts";
 import { parseAddress } from "../../transport/address.ts";
 import { hadLongCommands } from "../threads/long-commands.ts";
 import { measureSyncMs } from "./sync-time.ts";
@@ -32,7 +34,7 @@ const quickSyncMs = 2;
 export function chooseLayout({ processors, nodes, syncMs, longCommands }: Place): Layout {
   if (processors / nodes >= processorsForSpread) return "spread";
   if (processors / nodes >= processorsForPacked || longCommands()) return "packed";
-  return syncMs() > quickSyncMs ? "packed" : "single";
+  return sharedProcessors(nodes, processors)?.layout ?? (syncMs() > quickSyncMs ? "packed" : "single");
 }
 
 /** The data folder must exist. */

@@ -12,6 +12,7 @@ import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { chooseLayout, placeOf } from "./choose-layout.ts";
+import { chooseVoting } from "./choose-voting.ts";
 
 /** Reads everything that a node needs, and creates its data folder; the reason is one line. */
 export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
@@ -58,6 +59,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       passphraseCommand: config.node.passphraseCommand,
       secretSeed,
       ...consensus,
+      throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, placeOf(config)),
       keepEntries: log.keepEntries,
       archiveFolder: log.archiveFolder,
       mailboxMax: limits.mailboxMax,

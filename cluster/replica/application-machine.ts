@@ -3,15 +3,20 @@
  * stay with the built-in machine.
  *
  *   state = length of the built-in state u32, big-endian || the built-in state || the module's snapshot
+ *
+ * While another version than that of the genesis is in force, four zero bytes and its SHA-256 come first.
  */
+
 import { inspect } from "node:util";
-import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { FrozenState } from "../../hopper/run/tables/freeze.ts";
 import {
   type Application,
   type ApplicationContext,
+  type ApplicationModule,
+  type ApplicationResult,
   applicationPath,
-  type CreateApplication,
+  applicationText,
   contractsOffText,
   startApplication,
   WrongShape,
@@ -21,11 +26,43 @@ import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { decodeQuestion } from "../../state-machine/query.ts";
 import { createStateMachine, type StateMachine, type StateMachineOptions } from "../../state-machine/state-machine.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
-import { sameBytes } from "../../wire/types.ts";
+import { type Checked, sameBytes, textOfBytes } from "../../wire/types.ts";
+import { stuckMs } from "../http/limits.ts";
+import { isLimitDue, type Sampling, TimedOut, withTimeLimit } from "./time-limit.ts";
 
-export type HostedApplication = { readonly create: CreateApplication; readonly warn: (text: string) => void };
+/** Versions are named by their SHA-256 in hex. */
+export type HostedApplication = {
+  /** The version of the genesis. */
+  readonly first: string;
+  /** Throws if this process lacks the version. */
+  readonly moduleOf: (hash: string) => ApplicationModule;
+  readonly warn: (text: string) => void;
+  /** Default: as long as a thread may take before it counts as stuck. */
+  readonly queryMsMax?: number;
+};
+
+export type Versions = {
+  readonly first: string;
+  readonly inForce: () => string;
+  readonly commandMs: () => number;
+  /** The size of the last snapshot; 0 before the first. */
+  readonly snapshotBytes: () => number;
+  /** Why this version cannot continue from the present state; undefined if it can. Changes nothing. */
+  readonly flawOf: (hash: string) => string | undefined;
+  /** Returns false, and changes nothing, if the version has such a flaw. */
+  readonly change: (hash: string, index: number) => boolean;
+  /** From now on snapshots name no version: a successor's genesis does. */
+  readonly forget: () => void;
+};
+
+export type ApplicationMachine = StateMachine & { readonly versions: Versions };
 
 type Running = HostedApplication & {
+  version: string;
+  module: ApplicationModule;
+  /** Questions that took too long, each with the time until which it is refused. */
+  readonly endless: Map<string, number>;
+  sampling: Sampling;
   application: Application;
   /** The last snapshot and the commands since then, which rebuild the state if `apply` throws halfway. */
   base: Uint8Array | undefined;
@@ -36,21 +73,41 @@ type Running = HostedApplication & {
 
 const questionPrefix = utf8ToBytes(`${applicationPath}\n`);
 const lengthBytes = 4;
+const versionBytes = lengthBytes + 32;
+/** A program that repeats an endless query leaves the admins this long to remove it. */
+const refusedMs = 600_000;
 const pieceBytes = 32 * 1024;
 /** A snapshot replaces the journal once that exceeds both this and the last snapshot, so its cost per command stays constant. */
 const journalBytesMin = 16 * 1024 * 1024;
 /** About the memory that a command takes in the journal, besides its payload. */
 const entryBytes = 300;
+/** A rollback runs the journal again while all clients wait, so its declared time has a limit too. */
+const journalMsMin = 1000;
+/** That limit grows by 1 ms for so many bytes of the snapshot. At 100 MB a second, snapshots then add 5 % to the commands' time. */
+const snapshotBytesPerMs = 5000;
 
 /** Throws if the module cannot continue from `options.state`. Its functions throw only if the module cannot write or read a snapshot. */
-export function createApplicationMachine(options: StateMachineOptions, hosted: HostedApplication): StateMachine {
-  const [state, base] = options.state === undefined ? [] : splitState(options.state);
+export function createApplicationMachine(options: StateMachineOptions, hosted: HostedApplication): ApplicationMachine {
+  const [state, base, version = hosted.first] = options.state === undefined ? [] : splitState(options.state);
   const builtIn = createStateMachine({ ...options, ...(state && { state }) });
-  const application = essential("create", () => startApplication(hosted.create, base));
-  const own: Running = { ...hosted, application, base, journal: [], journalBytes: 0, failures: 0 };
-  const snapshot = (): Uint8Array => joinState(builtIn.snapshot(), rebase(own));
+  const module = hosted.moduleOf(version);
+  const application = essential("create", () => startApplication(module.create, base));
+  const own: Running = {
+    ...hosted,
+    version,
+    module,
+    endless: new Map(),
+    sampling: {},
+    application,
+    base,
+    journal: [],
+    journalBytes: 0,
+    failures: 0,
+  };
+  const snapshot = (): Uint8Array => joinState(builtIn.snapshot(), rebase(own), own);
   return {
     ...builtIn,
+    versions: versionsOf(own),
     apply: (payload, client, index) =>
       client >= validatorClientsFrom
         ? builtIn.apply(payload, client, index)
@@ -68,10 +125,47 @@ export function createApplicationMachine(options: StateMachineOptions, hosted: H
   };
 }
 
+function versionsOf(own: Running): Versions {
+  return {
+    first: own.first,
+    inForce: () => own.version,
+    commandMs: () => own.module.commandMs,
+    snapshotBytes: () => own.base?.length ?? 0,
+    flawOf: (hash) => {
+      const next = continueWith(own, hash);
+      return next.ok ? undefined : next.reason;
+    },
+    change: (hash, index) => {
+      const next = continueWith(own, hash);
+      if (next.ok)
+        Object.assign(own, next.value, { journal: [], journalBytes: 0, failures: 0, endless: new Map(), sampling: {} });
+      else own.warn(`the application's new version failed at index ${index}, so the old one stays: ${next.reason}`);
+      return next.ok;
+    },
+    forget: () => {
+      own.version = own.first;
+    },
+  };
+}
+
+/** The new version must also read its own snapshot, or no node could restart. */
+function continueWith(
+  own: Running,
+  version: string,
+): Checked<Pick<Running, "version" | "module" | "application" | "base">> {
+  const module = own.moduleOf(version);
+  try {
+    const base = startApplication(module.create, own.application.snapshot()).snapshot();
+    return { ok: true, value: { version, module, base, application: startApplication(module.create, base) } };
+  } catch (error) {
+    return { ok: false, reason: described(error).toWellFormed() };
+  }
+}
+
 function applyCommand(own: Running, payload: Uint8Array, context: ApplicationContext): Outcome {
   // Only a faulty leader lets a command pass before the validators' first reports.
   if (context.time === 0) return failed("Error: the validators have not agreed on a time yet; send the command again");
-  if (own.journalBytes > Math.max(journalBytesMin, own.base?.length ?? 0)) rebase(own);
+  if (isJournalFull(own)) rebase(own);
   try {
     const { ok, text } = own.application.apply(payload, context);
     own.journal.push([new Uint8Array(payload), context]);
@@ -79,20 +173,43 @@ function applyCommand(own: Running, payload: Uint8Array, context: ApplicationCon
     return { ok, text, diff: [] };
   } catch (error) {
     const outcome = refusal(own, `at index ${context.index}`, error);
-    essential(`rollback at index ${context.index}`, () => {
-      own.application = startApplication(own.create, own.base);
-      for (const command of own.journal) own.application.apply(...command);
-    });
-    if (own.journal.length > 0) rebase(own);
+    rollBack(own, `at index ${context.index}`);
     return outcome;
   }
 }
 
+function isJournalFull({ journal, journalBytes, base, module }: Running): boolean {
+  const snapshotBytes = base?.length ?? 0;
+  const isLarge = journalBytes > Math.max(journalBytesMin, snapshotBytes);
+  const isSlow = journal.length * module.commandMs > Math.max(journalMsMin, snapshotBytes / snapshotBytesPerMs);
+  return isLarge || isSlow;
+}
+
+function rollBack(own: Running, where: string): void {
+  essential(`rollback ${where}`, () => {
+    own.application = startApplication(own.module.create, own.base);
+    for (const command of own.journal) own.application.apply(...command);
+  });
+  if (own.journal.length > 0) rebase(own);
+}
+
 function answer(own: Running, question: Uint8Array): Outcome {
+  const { endless, queryMsMax = stuckMs } = own;
+  const tooLong = `the application did not answer this query within ${queryMsMax / 1000} s`;
+  for (const [known, until] of endless) if (until < performance.now()) endless.delete(known);
+  if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLong}`);
   try {
-    return { ...own.application.query(question), diff: [] };
+    const run = (): ApplicationResult => own.application.query(question);
+    return { ...(isLimitDue(own.sampling, performance.now()) ? withTimeLimit(queryMsMax, run) : run()), diff: [] };
   } catch (error) {
-    return refusal(own, "in a query", error);
+    if (!(error instanceof TimedOut)) return refusal(own, "in a query", error);
+    // Its client may retry for longer than the question is refused, or ask a similar one.
+    own.sampling = { strictUntil: Number.POSITIVE_INFINITY };
+    endless.set(textOfBytes(question), performance.now() + refusedMs);
+    own.warn(`${tooLong}: ${JSON.stringify(applicationText(question).slice(0, 100))}`);
+    // It was stopped at any point, perhaps while it filled a cache.
+    rollBack(own, "after a query");
+    return failed(`Error: ${tooLong}`);
   }
 }
 
@@ -131,15 +248,22 @@ function described(error: unknown): string {
   return inspect(error).split(/\n\s*/).slice(0, 4).join(" ").slice(0, 1000);
 }
 
-function joinState(builtIn: Uint8Array, snapshot: Uint8Array): Uint8Array {
-  const state = concatBytes(new Uint8Array(lengthBytes), builtIn, snapshot);
-  new DataView(state.buffer).setUint32(0, builtIn.length);
-  return state;
+function joinState(builtIn: Uint8Array, snapshot: Uint8Array, { version, first }: Running): Uint8Array {
+  const head = version === first ? [] : [new Uint8Array(lengthBytes), hexToBytes(version)];
+  const length = new Uint8Array(lengthBytes);
+  new DataView(length.buffer).setUint32(0, builtIn.length);
+  return concatBytes(...head, length, builtIn, snapshot);
 }
 
-function splitState(state: Uint8Array): readonly [builtIn: Uint8Array, snapshot: Uint8Array] {
-  const end = lengthBytes + new DataView(state.buffer, state.byteOffset).getUint32(0);
-  return [state.subarray(lengthBytes, end), new Uint8Array(state.subarray(end))];
+function splitState(
+  state: Uint8Array,
+  version?: string,
+): readonly [builtIn: Uint8Array, snapshot: Uint8Array, version: string | undefined] {
+  const length = new DataView(state.buffer, state.byteOffset).getUint32(0);
+  if (length === 0)
+    return splitState(state.subarray(versionBytes), bytesToHex(state.subarray(lengthBytes, versionBytes)));
+  const end = lengthBytes + length;
+  return [state.subarray(lengthBytes, end), new Uint8Array(state.subarray(end)), version];
 }
 
 function inPieces(state: Uint8Array): FrozenState {

@@ -11,11 +11,12 @@ import { verifyUnderAnyKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { createStateMachine, type StateMachine } from "../../state-machine/state-machine.ts";
+import { versionIn } from "../../wire/application-version.ts";
 import { isConfigurationCommand } from "../../wire/configuration.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import { renumberedBy } from "../../wire/stolen-keys.ts";
 import type { ClientId, Configuration, Digest, LogIndex } from "../../wire/types.ts";
-import { createApplicationMachine, type HostedApplication } from "./application-machine.ts";
+import { createApplicationMachine, type HostedApplication, type Versions } from "./application-machine.ts";
 import { keysReplaced, membersOf } from "./changed-members.ts";
 import { reportCodec } from "./report-codec.ts";
 
@@ -24,6 +25,8 @@ const demoSource = readFileSync(new URL("../../hopper/demo/juno.hop", import.met
 
 export type NodeStateMachine = StateMachine & {
   readonly reportCodec: ReportCodec;
+  /** Present in a cluster with an application. */
+  readonly versions?: Versions;
   /** True if this client's commands change the configuration. They always take effect, also with a used request number. */
   readonly isChange: (client: number) => boolean;
   /** The clients whose request numbers begin again after the change that was applied last. */
@@ -57,7 +60,7 @@ export function createNodeStateMachine(
     rules: rulesOf(configuration.rules),
     ...(state === undefined ? {} : { state }),
   };
-  const machine =
+  const machine: StateMachine & Pick<NodeStateMachine, "versions"> =
     application === undefined ? createStateMachine(options) : createApplicationMachine(options, application);
   let present = configuration;
   let renumbered: readonly ClientId[] = [];
@@ -79,7 +82,10 @@ export function createNodeStateMachine(
       if (next.rules !== present.rules) machine.changeRules(rulesOf(next.rules));
       renumbered = renumberedBy({ ...command, index: index as LogIndex, rules: present.rules }, next);
       present = next;
-      return encodeOutcomeInPlace({ ok: true, text: `Configuration ${index} is in force`, diff: [] });
+      const version = versionIn(client, payload);
+      const ok = version === undefined || machine.versions?.change(version, index) === true;
+      const text = `Configuration ${index} is in force${ok ? "" : ", but the application's new version failed to start"}`;
+      return encodeOutcomeInPlace({ ok, text, diff: [] });
     },
   };
 }

@@ -1,10 +1,11 @@
 /** Starts an applier from a certified state from which its log continues: for nodes, gateways, recovery and offline queries. */
 
 import { join } from "node:path";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
-import { applicationOf } from "../../config/files/application-file.ts";
+import { MissingApplication, moduleOf } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { withoutRepeatedRows } from "../../hopper/run/tables/repeated-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
@@ -41,11 +42,9 @@ const repairedText =
   "has some rows twice, because of a bug in Juno 0.2 and 0.3; each is read once, and the state is right. " +
   "Before you add a node or a gateway, see docs/operating/upgrading.md, Wrong checkpoints";
 
-/** Undefined if the log lacks its first entries, and no certified state takes their place. */
+/** Undefined if the log lacks its first entries, and no certified state takes their place. Throws `MissingApplication`. */
 export function openApplier(options: ApplierOptions): OpenApplier | undefined {
   const { log, folders, warn } = options;
-  // Throws here, so that no checkpoint is blamed for a missing module.
-  applicationOf(log.genesis);
   for (const folder of folders) {
     const checkpoint = join(folder.path, "checkpoint");
     const earlier = snapshotsIn(folder.path).filter((index) => index >= log.base);
@@ -83,7 +82,7 @@ function startFrom(file: string, options: ApplierOptions, onlyIfRepaired: boolea
       const indexMax = upTo ?? (state.proofs === undefined ? log.last : index);
       if (index < log.base || index > indexMax) return undefined;
       const read = decodeSnapshot(bytes, createResultsMemory(spill));
-      const repaired = withoutRepeatedRows(read.machine);
+      const repaired = log.genesis.application === undefined ? withoutRepeatedRows(read.machine) : undefined;
       if (onlyIfRepaired && repaired === undefined) return undefined;
       // The size stays that of the file, from which its validators computed the index of the next checkpoint.
       const restored = { ...read, machine: repaired ?? read.machine };
@@ -91,6 +90,8 @@ function startFrom(file: string, options: ApplierOptions, onlyIfRepaired: boolea
     });
     return opened.ok ? opened.value : opened.reason;
   } catch (error) {
+    // The checkpoint is not to blame.
+    if (error instanceof MissingApplication) throw error;
     return `${file}: ${because(error)}`;
   }
 }
@@ -101,12 +102,12 @@ function startApplier(
   restored: ReadSnapshot | undefined,
 ): OpenApplier {
   const { configuration } = inForceAt((from ?? log).configurations, (from?.point.index ?? 0) + 1);
-  const create = applicationOf(log.genesis);
+  const first = log.genesis.application && bytesToHex(log.genesis.application);
   const machine = createNodeStateMachine(
     clusterIdOf(sha256, log.genesis),
     configuration,
     restored?.machine,
-    create && { create, warn },
+    first === undefined ? undefined : { first, moduleOf: (hash) => moduleOf(first, hash), warn },
   );
   const state = start(restored === undefined ? config : { ...config, restored }, { ...ioOf(machine), spill });
   return { state, machine, from };
@@ -119,7 +120,7 @@ type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf">> & {
 /** Opens an applier that makes no checkpoints, and applies the log up to `upTo`. */
 export function replayUpTo(options: ReplayOptions): OpenApplier | undefined {
   const { log, upTo, onProgress } = options;
-  // An application may be replayed by a corrected module, so its roots are compared; `state.differing` has the result.
+  // An application may be replayed by a corrected module, so its roots are compared; `state.comparisons` has the result.
   const rootQuorum = log.genesis.application && Number.POSITIVE_INFINITY;
   const ioOf: ApplierOptions["ioOf"] = (machine) => offlineIo(machine, rootQuorum);
   const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf });

@@ -1,7 +1,9 @@
 /** Rebuilds the state of contracts at a log index from ledger files: a node's store, its archives, or a backup. */
+
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { MissingApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { auditFiles, type FilesOptions } from "../../ledger/audit/audit-files.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
@@ -20,7 +22,7 @@ const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
  * Audits the whole ledger and applies its committed entries up to `at`, or all of them if `at` is undefined. A certified checkpoint
  * takes the place of missing entries. Refuses a damaged ledger, and an index that is not committed.
  */
-export function stateAt(options: FilesOptions, at: number | undefined): Checked<StateAt> {
+export function stateAt(options: FilesOptions, at: number | undefined): Checked<StateAt> & { readonly isUsage?: true } {
   const report = auditFiles(options);
   if (!report.ok) return refuse(report.reason);
   const index = (at ?? report.commitIndex) as LogIndex;
@@ -33,7 +35,7 @@ export function stateAt(options: FilesOptions, at: number | undefined): Checked<
     const stateMachine = replay(options, index, (text) => refusals.push(text));
     if (stateMachine !== undefined) return { ok: true, value: { stateMachine, index } };
   } catch (error) {
-    return refuse(because(error));
+    return { ...refuse(because(error)), ...(error instanceof MissingApplication && { isUsage: true }) };
   }
   const missing = report.missing.findLast(({ first }) => first <= index);
   const advice =

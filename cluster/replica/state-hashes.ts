@@ -10,13 +10,21 @@ export type HashRequests = {
   readonly ask: (at: LogIndex, applied: LogIndex) => Promise<StateHash>;
   /** Hashes the state at a log index. */
   readonly begin: (index: LogIndex) => Sink;
+  /** Answers the requests up to this index with an empty hash. */
+  readonly fail: (index: LogIndex) => void;
 };
 
 /** `want` tells the applier which hash is needed. */
 export function createHashRequests(want: (at: LogIndex) => void): HashRequests {
   let last: StateHash | undefined;
   let waiting: readonly { readonly at: LogIndex; readonly resolve: (hash: StateHash) => void }[] = [];
+  const answer = (found: StateHash): void => {
+    last = found;
+    for (const { at, resolve } of waiting) if (at <= found.index) resolve(found);
+    waiting = waiting.filter(({ at }) => at > found.index);
+  };
   return {
+    fail: (index) => answer({ index, hash: "" }),
     ask: (at, applied) => {
       if (last !== undefined && last.index === applied && at <= applied) return Promise.resolve(last);
       const asked = new Promise<StateHash>((resolve) => {
@@ -31,10 +39,7 @@ export function createHashRequests(want: (at: LogIndex) => void): HashRequests {
         write: (piece) => void hash.update(piece),
         isBusy: () => false,
         end: () => {
-          const found = { index, hash: hash.digest("hex") };
-          last = found;
-          for (const { at, resolve } of waiting) if (at <= index) resolve(found);
-          waiting = waiting.filter(({ at }) => at > index);
+          answer({ index, hash: hash.digest("hex") });
           return undefined;
         },
       };

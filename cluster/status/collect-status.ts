@@ -40,6 +40,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
   const cpu = process.cpuUsage();
   const { durable, baseIndex } = Object(actors.log.facts);
   const { catchUp } = Object(actors.consensus.facts);
+  const { disagreement, application, snapshotBytes, missingApplication } = Object(actors.applier.facts);
   const verifier = Object(Object(actors.receiver.facts).verifier);
   return {
     name: setup.name,
@@ -77,6 +78,9 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     ...(Array.isArray(facts.quotas) && facts.quotas.length > 0 ? { quotas: facts.quotas } : {}),
     ...(facts.recentHandOvers ? { recentHandOvers: numberOf(facts.recentHandOvers) } : {}),
     ...(facts.clockAheadMs ? { clockAheadMs: numberOf(facts.clockAheadMs) } : {}),
+    ...(disagreement && { disagreement }),
+    ...(application && { application, snapshotBytes }),
+    ...(missingApplication && { missingApplication }),
     ...(catchUp === undefined ? {} : { catchUp }),
     ...(isTable(durable) ? { durable: reachedIn(durable) } : {}),
     durations: durationsIn({ ...actors.log.facts, ...actors.consensus.facts }),

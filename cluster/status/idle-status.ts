@@ -7,8 +7,12 @@ import type { NodeStatus, Replayed } from "./node-status.ts";
 
 const version = junoVersion();
 
-export function startingStatus(setup: NodeSetup, starting: Replayed): NodeStatus {
-  return { ...idleStatus(setup, starting.applied, starting.total), starting };
+export function startingStatus(setup: NodeSetup, starting: Replayed, missingApplication?: string): NodeStatus {
+  return {
+    ...idleStatus(setup, starting.applied, starting.total),
+    starting,
+    ...(missingApplication && { missingApplication }),
+  };
 }
 
 /** Its log may go on after the difference, but nothing in it is applied. */

@@ -1,5 +1,6 @@
 /** The status that a node reports on its control socket and over HTTP, as one JSON document. */
 
+import type { Disagreement } from "../../actors/applier/disagreement.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { Standing } from "../../consensus/catch-up/catch-up.ts";
 import type { ClientUse } from "../../hopper/run/quota.ts";
@@ -72,6 +73,13 @@ export type NodeStatus = {
   readonly threads?: Readonly<Record<string, number>>;
   /** Histograms in seconds, by name: `commit_duration`, `log_sync_duration`. */
   readonly durations?: Readonly<Record<string, Durations>>;
+  /** Present while more validators than may lie report other results or states than it has. */
+  readonly disagreement?: Disagreement;
+  /** SHA-256 of the application's version in force, and of one that the node waits for, in hex. */
+  readonly application?: string;
+  readonly missingApplication?: string;
+  /** The size of the application's last snapshot. */
+  readonly snapshotBytes?: number;
   /** Why it has left the others, if `membership` says so. */
   readonly left?: Difference;
   /** Only during the start, while the log is replayed. The node does not vote yet. */
@@ -101,6 +109,8 @@ export type PeerStatus = {
   readonly connected: boolean;
   readonly queuedBytes: number;
   readonly dropped: number;
+  /** Bytes of all frames sent to it; absent before version 0.6. */
+  readonly sentBytes?: number;
   /** Milliseconds since the peer was last reached. */
   readonly silentMs?: number;
 };

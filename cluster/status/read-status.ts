@@ -54,6 +54,7 @@ const statusSchema = object(
     threads: record(count),
     durable: object({ term: count, commitIndex: count }),
     starting: object({ applied: count, total: count }),
+    disagreement: object({ about: text, index: count }),
     left: object({ index: count, ownHash: text, agreedHash: text, dump: text }),
     durations: record(
       object({ bounds: { type: "array", items: count }, counts: { type: "array", items: count }, sum: count }),
@@ -71,6 +72,7 @@ const statusSchema = object(
     "threads",
     "durable",
     "starting",
+    "disagreement",
     "left",
     "durations",
   ],

@@ -4,10 +4,12 @@ import { stripVTControlCharacters } from "node:util";
 import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
 import { juno } from "../../config/juno-command.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
+import { stateFaults } from "../http/readiness.ts";
 import { expiryWarning } from "../tls/expiry.ts";
 import { clockWarning } from "./clock-warning.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { showBytes } from "./show-bytes.ts";
+import { adviceOnSlowness } from "./slowness.ts";
 
 export type StatusRow = {
   readonly name: string;
@@ -105,7 +107,9 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
     ...quotas(rows).map((text) => (text.startsWith("WARNING") ? paint(text, "yellow") : text)),
     ...[...certificates(rows), ...clocks(rows), ...handOvers(rows)].map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
-    ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
+    ...[...contradictions(rows), ...faults(rows), ...departures(rows), ...laggards(rows)].map((text) =>
+      paint(text, "red"),
+    ),
   ];
   return [titles, ...body, ...further].join("\n");
 }
@@ -229,8 +233,8 @@ function handOvers(rows: readonly StatusRow[]): string[] {
   const count = Math.max(0, ...rows.map(({ status }) => status?.recentHandOvers ?? 0));
   if (count < handOversAdvised) return [];
   return [
-    `WARNING: late commands have changed the leader ${count} times in the last minutes. ` +
-      "If the network is slow, raise timeoutScale for all nodes and clients",
+    `WARNING: late commands have changed the leader ${count} times in the last minutes`,
+    printable(adviceOnSlowness(rows.map(({ status }) => status).filter((status) => status !== undefined))),
   ];
 }
 
@@ -267,6 +271,12 @@ function laggards(rows: readonly StatusRow[]): string[] {
     const progress = `at index ${appliedIndex} of ${knownIndex ?? commitIndex}, fetched up to ${commitIndex}`;
     return [printable(`${name} is behind: ${progress} (${stage})`)];
   });
+}
+
+function faults(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) =>
+    status === undefined ? [] : stateFaults(status).map(({ detail }) => printable(`${name}: ${detail}`)),
+  );
 }
 
 /** Why a node has left the others. */

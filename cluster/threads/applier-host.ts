@@ -7,9 +7,11 @@ import type { Hashes } from "../../actors/applier/checkpoints.ts";
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { createStatements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
+import { createStatements, nextTickMs, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { loadApplication } from "../../config/files/application-file.ts";
+import { createVersionLoader, openWithVersions, type VersionLoader } from "../../config/files/application-versions.ts";
+import { because } from "../../config/files/because.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
@@ -23,6 +25,7 @@ import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
 import { clockWarning } from "../status/clock-warning.ts";
+import { hostApplication, loadVersionsIn } from "./application-host.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
@@ -44,9 +47,11 @@ type HostState = {
   readonly spill: ReturnType<typeof createScratchFile>;
   readonly hashes: HashRequests;
   readonly signed: SignedPool;
+  /** Undefined in a cluster that runs contracts. */
+  readonly loader: VersionLoader | undefined;
   readonly isSenderNear: boolean;
   clockAheadMs: number;
-  statementsTimer: NodeJS.Timeout | undefined;
+  statementsTimer: Timer | undefined;
 };
 
 /** The applier once it runs, and the calls that wait until it has applied an entry. */
@@ -61,10 +66,26 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
   const receiveOne = (mail: Mailbox["applier"]): readonly Post[] => receiveMail(progress, mail);
   const receiveNow =
     setup.layout === "single" ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne;
-  const signed: SignedPool = createSignedPool({ setup, warn, deliver: (mail) => shell.deliver(mail) });
+  const loader =
+    setup.application &&
+    createVersionLoader(setup.application.path, (text, missing) => {
+      // Nobody asks the actors of a starting node for their status.
+      const facts = own.statementsTimer === undefined ? { startNeeds: missing } : {};
+      notes.postMessage({ level: "warn", text, facts });
+    });
+  const signed: SignedPool = createSignedPool({
+    setup,
+    warn,
+    prepare: (segments) => loader && loadVersionsIn(loader, segments),
+    deliver: (mail) => shell.deliver(mail),
+  });
   const behaviour = {
-    receive: (mail: Mailbox["applier"]) =>
-      progress.running !== undefined && holdsBack(signed, progress.running.state, mail) ? [] : receiveNow(mail),
+    receive: (mail: Mailbox["applier"]) => {
+      // Repeats would pile up without a bound while a file is missing. Clients send them again.
+      if (mail.kind === "repeat" && loader?.missing.size) return [];
+      if (mail.kind === "drained") own.statementsTimer?.within(statementsMs - (Date.now() % statementsMs));
+      return progress.running !== undefined && holdsBack(signed, progress.running.state, mail) ? [] : receiveNow(mail);
+    },
     drained: { kind: "drained" } as const,
     turnMs,
   };
@@ -84,10 +105,16 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
     signed,
+    loader,
     isSenderNear: ports.get("sender")?.isNear === true,
     clockAheadMs: 0,
     statementsTimer: undefined,
   };
+  return controlOf(own, progress);
+}
+
+function controlOf(own: HostState, progress: Progress): ApplierControl {
+  const { setup, shell, loader } = own;
   return {
     open: async () => {
       progress.running = await open(own);
@@ -99,6 +126,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
         ([id, { window }]) => [id as ClientId, window] as const,
       );
       shell.send({ to: "consensus", mail: { kind: "restored", clients } });
+      declareCost(own, runningIn(progress).machine);
     },
     beginStatements: () => beginStatements(own, runningIn(progress)),
     appliedThrough: (index) => appliedThrough(progress, index),
@@ -109,15 +137,19 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     stateHash: async (at) => own.hashes.ask(at, runningIn(progress).state.appliedIndex),
     status: async () => {
       const state = progress.running?.state;
+      const [missingApplication] = loader?.missing ?? [];
+      const versions = progress.running?.machine.versions;
+      const hosted = { application: versions?.inForce(), snapshotBytes: versions?.snapshotBytes(), missingApplication };
       return {
         edges: shell.status(),
         counters: state?.counters ?? {},
-        facts: state === undefined ? {} : { ...describe(state), clockAheadMs: own.clockAheadMs },
+        facts: state === undefined ? {} : { ...describe(state), clockAheadMs: own.clockAheadMs, ...hosted },
       };
     },
     stop: async () => {
+      if (loader !== undefined) loader.isClosed = true;
       own.timer.stop();
-      clearTimeout(own.statementsTimer);
+      own.statementsTimer?.stop();
       shell.close();
       own.spill.close();
       await closeSignedPool(own.signed);
@@ -175,14 +207,16 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
   const trust = await askerOf(setup);
   const db = openDatabase(setup.storeFile, "read");
   try {
-    const applier = openApplier({
-      log: logIn(db, setup.storeFile, trust),
-      folders: [{ path: setup.dataFolder }],
-      config: { checkpointEvery: setup.checkpointEntries },
-      spill,
-      ioOf: (machine) => ioOf(own, machine),
-      warn,
-    });
+    const applier = await openWithVersions(own.loader, () =>
+      openApplier({
+        log: logIn(db, setup.storeFile, trust),
+        folders: [{ path: setup.dataFolder }],
+        config: { checkpointEvery: setup.checkpointEntries },
+        spill,
+        ioOf: (machine) => ioOf(own, machine),
+        warn,
+      }),
+    );
     const from = applier?.from;
     // New nodes of a recovered cluster get its first state here.
     if (from?.originHead !== undefined && !existsSync(snapshotFile(setup.dataFolder, from.point.index)))
@@ -197,7 +231,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
 
 function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
-    machine,
+    machine: own.loader === undefined ? machine : hostApplication(machine, own.loader, () => declareCost(own, machine)),
     isSenderNear: own.isSenderNear,
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
     // In the layout `single`, no processor is left for another thread.
@@ -206,6 +240,11 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
     }),
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
+    hashFailed: (index, error) => {
+      own.warn(`the state at index ${index} has no hash: ${because(error)}`);
+      own.hashes.fail(index);
+    },
+    warn: own.warn,
     agreed: (index, reports) => {
       noteAgreement(own.setup.dataFolder, index);
       own.files.keep(index, reports);
@@ -214,6 +253,11 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
     now: () => performance.now(),
     later: own.timer.within,
   };
+}
+
+function declareCost({ shell }: HostState, { versions }: NodeStateMachine): void {
+  if (versions !== undefined)
+    shell.send({ to: "consensus", mail: { kind: "declared", work: 1000 * versions.commandMs() } });
 }
 
 function stopDiverged(
@@ -248,8 +292,9 @@ async function beginStatements(own: HostState, { state: applier, machine }: Open
     if (aheadMs > 0 && own.clockAheadMs === 0) own.warn(clockWarning(aheadMs));
     if (aheadMs === 0 && own.clockAheadMs > 0) own.warn("the clock no longer counts as wrong");
     own.clockAheadMs = aheadMs;
-    own.statementsTimer = setTimeout(tick, statementsMs - (Date.now() % statementsMs));
+    own.statementsTimer?.within(nextTickMs(statements, Date.now()));
   };
+  own.statementsTimer = createTimer(tick);
   tick();
 }
 

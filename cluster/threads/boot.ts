@@ -50,6 +50,7 @@ export type NodeSetup = {
   readonly candidateDelayMs: number;
   readonly fairnessTimeoutMs: number;
   readonly timeoutScale?: number;
+  readonly throughLeaderFrom?: number;
   readonly windowBatches: number;
   readonly batchDelayMs: number;
   readonly batchCommandsMax: number;

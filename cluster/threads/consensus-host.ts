@@ -1,6 +1,6 @@
 /** Runs consensus, with a clock. */
 import { getHeapStatistics } from "node:v8";
-import { describe, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
+import { describe, quietTicks, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
 import type { Config as CoreConfig } from "../../consensus/state.ts";
@@ -13,16 +13,17 @@ import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
-import { createStandstill } from "./standstill.ts";
+import { startClock, stopClock, type TickClock, whileAwake } from "./tick-clock.ts";
 
 export function host({ setup, ports, notes }: Boot): ConsensusControl {
   let state: State | undefined;
-  let clock: NodeJS.Timeout | undefined;
+  let clock: TickClock | undefined;
   const commits = createCommitTimes();
   const behaviour = {
     receive: (mail: Mailbox["consensus"]) => {
       if (state === undefined) throw new Error(`mail before the beginning: ${mail.kind}`);
-      const posts = receive(state, mail);
+      const loaded = state;
+      const posts = whileAwake(clock, () => receive(loaded, mail));
       if (posts.length > 0) watchCommits(commits, posts, performance.now());
       return posts;
     },
@@ -48,11 +49,14 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       state = start({ core: coreConfig(setup), durable }, io);
     },
     begin: async () => {
-      const missed = createStandstill(setup.tickMs);
-      clock = setInterval(() => {
-        shell.deliver({ kind: "tick", missed: missed() });
-        if (state !== undefined) catchUp?.tick(state.core, state.reachedBy);
-      }, setup.tickMs);
+      clock = startClock({
+        tickMs: setup.tickMs,
+        idleTicks: () => (state !== undefined && catchUp?.isResting() ? quietTicks(state) : 0),
+        onTicks: (count, missed) => {
+          for (let left = count; left > 0; left--) shell.deliver({ kind: "tick", missed });
+          if (state !== undefined) catchUp?.tick(state.core, state.reachedBy);
+        },
+      });
     },
     catchUp: async () => {
       const installed = Promise.withResolvers<LogIndex>();
@@ -65,7 +69,7 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       facts: state === undefined ? {} : { ...describe(state), ...moreFacts() },
     }),
     stop: async () => {
-      clearInterval(clock);
+      if (clock !== undefined) stopClock(clock);
       await catchUp?.close();
       if (state !== undefined)
         for (const post of [...receive(state, { kind: "stopping" }), ...releaseHeld(state)]) shell.send(post);
@@ -89,6 +93,7 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     batchDelayTicks: setup.batchDelayMs === 0 ? 0 : ticks(setup.batchDelayMs),
     batchCommandsMax: setup.batchCommandsMax,
     batchBytesMax: setup.batchBytesMax,
+    throughLeaderFrom: setup.throughLeaderFrom ?? 0,
     hash: sha256,
     chain: createEntryChain(),
     workOf: expectedWorkIn(setup),

@@ -2,7 +2,7 @@
 
 import { ownCommand } from "../../actors/receiver/statements.ts";
 import type { Shell } from "../../actors/runtime/shell.ts";
-import { type Standing, standingOf } from "../../consensus/catch-up/catch-up.ts";
+import { type Standing, sessionOf, standingOf } from "../../consensus/catch-up/catch-up.ts";
 import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";
 import type { State as Core } from "../../consensus/state.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
@@ -19,6 +19,8 @@ import { askerOf } from "./node-asker.ts";
 
 export type RunningCatchUp = {
   readonly tick: (core: Core, reachedBy: readonly number[]) => void;
+  /** True while it asks no other node, and so needs few ticks. */
+  readonly isResting: () => boolean;
   readonly standing: () => Standing;
   readonly close: () => Promise<void>;
 };
@@ -60,6 +62,7 @@ export async function startCatchUp(
 
   return {
     tick: (core, reachedBy) => tickNode(node, core, performance.now(), (id) => reachedBy.includes(id)).forEach(handle),
+    isResting: () => sessionOf(node.state) === undefined && node.waiting.length === 0,
     standing: () => standingOf(node.state),
     close: () => closeCatchUpHost(host),
   };

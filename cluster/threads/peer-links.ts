@@ -14,7 +14,7 @@ import type { NodeSetup } from "./boot.ts";
 type Link = { readonly url: string; readonly dialer: Dialer };
 
 export type PeerLinks = {
-  readonly setup: Pick<NodeSetup, "self" | "peers" | "tls" | "queueBytesMax">;
+  readonly setup: Pick<NodeSetup, "self" | "peers" | "tls" | "queueBytesMax" | "timeoutScale">;
   /** The first frame of each connection to a node. */
   readonly greetingFor: (node: NodeId) => Uint8Array;
   readonly warn: (text: string) => void;
@@ -39,6 +39,8 @@ const backoffMsMax = { member: 1_000, removed: 60_000 } as const;
 const checkMs = 2_000;
 /** The protocol repeats important messages; older ones would only keep a returning peer busy. */
 const keepMs = 2_000;
+/** A busy peer accepts connections slowly, and abandoned ones stay in its queue: dialing again too early keeps all peers out. */
+const handshakeMs = 5_000;
 
 export function createPeerLinks(parts: Pick<PeerLinks, "setup" | "greetingFor" | "warn" | "onRefused">): PeerLinks {
   const backoffMs: PeerLinks["backoffMs"] = { min: 20, max: backoffMsMax.member };
@@ -101,7 +103,7 @@ export async function closeLinks({ byNode, leaving }: PeerLinks): Promise<void> 
 }
 
 function dialPeer(
-  { setup: { tls, queueBytesMax }, backoffMs, greetingFor, onRefused }: PeerLinks,
+  { setup: { tls, queueBytesMax, timeoutScale = 1 }, backoffMs, greetingFor, onRefused }: PeerLinks,
   node: NodeId,
   url: string,
   otherwise: () => Address | undefined,
@@ -115,9 +117,15 @@ function dialPeer(
     greeting: greetingFor(node),
     onRefused: () => onRefused(node),
     ...(parsed.address.scheme === "tls+tcp" && tls !== undefined ? { tls } : {}),
-    limits: { queueBytesMax, queueFramesMax: 65_536, handshakeMs: 5_000, frameMs: 30_000, frameBytesMax },
+    limits: {
+      queueBytesMax,
+      queueFramesMax: 65_536,
+      handshakeMs: handshakeMs * timeoutScale,
+      frameMs: 30_000,
+      frameBytesMax,
+    },
     backoffMs,
-    checkMs,
-    keepMs,
+    checkMs: checkMs * timeoutScale,
+    keepMs: keepMs * timeoutScale,
   });
 }

@@ -6,7 +6,9 @@ import type { Io } from "../../actors/receiver.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, type ListenerLimits, listen } from "../../transport/listener.ts";
+import { otherCluster } from "../../wire/envelope.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
+import { otherClusterNotice } from "../../wire/other-cluster.ts";
 import type { NodeSetup } from "./boot.ts";
 
 export type Incoming = Extract<Mailbox["receiver"], { kind: "frame" | "closed" }>;
@@ -58,7 +60,10 @@ export function socketsOf(connections: ReceiverConnections): Sockets {
       const known = connections.byNumber.get(number);
       known?.listener().known(known.connection, member);
     },
-    close: (number, reason) => connections.byNumber.get(number)?.connection.close(reason),
+    close: (number, reason) => {
+      const last = reason === otherCluster && isOfClient(number) ? otherClusterNotice : undefined;
+      connections.byNumber.get(number)?.connection.close(reason, last);
+    },
     setCongested: (isCongested) => setCongested(connections, isCongested),
   };
 }

@@ -19,7 +19,7 @@ export async function host({ setup, ports, notes }: Boot): Promise<SenderControl
   const links = createPeerLinks({
     setup,
     greetingFor: (node) => {
-      const body = greetingOf(self, node, setup.engine === "simd");
+      const body = greetingOf(self, node, setup.engine === "simd", setup.throughLeaderFrom ?? 0);
       return seal(sha256, body.$case, encodeSigned(cluster, self, body), sign);
     },
     warn: (text) => notes.postMessage({ level: "warn", text, facts: {} }),
@@ -43,8 +43,8 @@ export async function host({ setup, ports, notes }: Boot): Promise<SenderControl
     links: async () =>
       [...links.byNode].flatMap(([id, { dialer }]) => {
         if (!links.validators.has(id)) return [];
-        const { connected, awayMs, queuedBytes, dropped } = dialer.stats();
-        return [{ id, connected, queuedBytes, dropped, silentMs: Math.round(awayMs) }];
+        const { connected, awayMs, queuedBytes, sentBytes, dropped } = dialer.stats();
+        return [{ id, connected, queuedBytes, sentBytes, dropped, silentMs: Math.round(awayMs) }];
       }),
     status: async () => ({ edges: shell.status(), counters: state?.counters ?? {}, facts: {} }),
     stop: async () => {

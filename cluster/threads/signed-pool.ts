@@ -3,7 +3,8 @@
  * never waits. The threads start with the first such command. No outcome depends on them: where they have no result, the state machine
  * checks by itself.
  *
- * Slices of a backlog wait in the same queue, so that the thread serves its sockets and timers between two of them.
+ * Slices of a backlog wait in the same queue, so that the thread serves its sockets and timers between two of them. So do entries
+ * that need another version of the application.
  */
 import { extname } from "node:path";
 import type { Piscina } from "piscina";
@@ -25,6 +26,8 @@ type SignedPoolConfig = {
   readonly warn: (text: string) => void;
   /** Gives the applier mail that was held back, and has handled it when it returns. */
   readonly deliver: (mail: Mail) => void;
+  /** If it returns a promise, these entries wait for it too. */
+  readonly prepare?: (segments: readonly Segment[]) => Promise<unknown> | undefined;
 };
 
 type Held = {
@@ -69,6 +72,8 @@ export function holdsBack(pool: SignedPool, applier: Books, mail: Mail): boolean
   if ((!hasEntries && mail.kind !== "repeat") || mail === pool.current?.mail) return false;
   const held: Held = { mail, applier, ms: new Map(), found: new Map(), openTasks: 0 };
   if (hasEntries) for (const segment of mail.segments) startChecks(pool, held, segment);
+  const preparing = hasEntries ? pool.prepare?.(mail.segments) : undefined;
+  if (preparing !== undefined) addTask(pool, held, preparing);
   if (held.openTasks === 0 && pool.held.length === 0) {
     if (mail.kind !== "apply" || mail.isSlice !== true) return false;
     runSlow(() => deliverFirst(pool));
@@ -98,14 +103,19 @@ function startChecks(pool: SignedPool, held: Held, { first, entries }: Segment):
         held.ms.set(client, (held.ms.get(client) ?? 0) + (reply.ms[i] ?? 0) / parts);
       }
     };
-    held.openTasks++;
-    void threads
-      .run({ first, entries, rows: own })
-      .then(keep, (error: unknown) => fail(pool, error))
-      .then(() => {
-        if (--held.openTasks === 0 && held === pool.held[0]) runSlow(() => deliverFirst(pool));
-      });
+    addTask(
+      pool,
+      held,
+      threads.run({ first, entries, rows: own }).then(keep, (error: unknown) => fail(pool, error)),
+    );
   }
+}
+
+function addTask(pool: SignedPool, held: Held, task: Promise<unknown>): void {
+  held.openTasks++;
+  void task.then(() => {
+    if (--held.openTasks === 0 && held === pool.held[0]) runSlow(() => deliverFirst(pool));
+  });
 }
 
 /** The rows that may be signed commands, without requests that have taken effect or come twice. */

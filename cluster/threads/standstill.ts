@@ -28,15 +28,15 @@ function activeClock(): Clocks["activeMs"] {
 /** Ticks between two readings of the thread's active time, which is subtracted from a standstill. */
 const ticksPerReading = 16;
 
-/** To be called at each tick: returns how many ticks should have come before this one, had the thread not been stopped. */
-export function createStandstill(tickMs: number, clocks: Clocks = ownClocks()): () => number {
+/** To be called at each tick: returns how many ticks should have come before this one, had the thread not been stopped. After a sleep, none. */
+export function createStandstill(tickMs: number, clocks: Clocks = ownClocks()): (hasSlept?: boolean) => number {
   let at = clocks.now();
   let active = clocks.activeMs();
   let ticks = 0;
-  return () => {
+  return (hasSlept = false) => {
     const elapsedMs = clocks.now() - at;
     at += elapsedMs;
-    const isLate = elapsedMs >= 3 * tickMs;
+    const isLate = !hasSlept && elapsedMs >= 3 * tickMs;
     if (active === undefined || (!isLate && ++ticks < ticksPerReading)) return 0;
     const before = active;
     active = clocks.activeMs();

@@ -7,18 +7,37 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { sha256 } from "../../pools/sha256.ts";
-import { type CreateApplication, startApplication } from "../../state-machine/application.ts";
+import { type ApplicationModule, startApplication } from "../../state-machine/application.ts";
 import { type Checked, type Genesis, sameBytes } from "../../wire/types.ts";
 import { unreadable } from "./because.ts";
 
 export type ApplicationFile = { readonly path: string; readonly bytes: Uint8Array; readonly hash: Uint8Array };
-export type LoadedApplication = ApplicationFile & { readonly create: CreateApplication };
+export type LoadedApplication = ApplicationFile & ApplicationModule;
 
 /** The name of a cluster's copy, next to its genesis. */
 export const applicationName = "application.mjs";
 
-/** The modules that this thread has loaded, by the hash under which a genesis names them. */
-const loaded = new Map<string, CreateApplication>();
+/** The modules that this thread has loaded, by their SHA-256 in hex. */
+const loaded = new Map<string, ApplicationModule>();
+
+/** A corrected module. In the cluster whose first version is `first`, it `replaces` the one version that the operator has not named. */
+type StandIn = { readonly first: string; readonly module: LoadedApplication; replaces?: string };
+let standIn: StandIn | undefined;
+
+/** The operator has not named the version with this hash. */
+export class MissingApplication extends Error {
+  readonly hash: string;
+
+  constructor(hash: string) {
+    super(
+      `replaying this ledger runs its application, with SHA-256 ${hash}; if you trust that file, name it with --application`,
+    );
+    this.hash = hash;
+  }
+}
+
+/** A longer command makes its node count as stuck. */
+const commandMsMax = 10_000;
 
 /** Part of each URL, so that every load is a fresh copy of the module. */
 let loads = 0;
@@ -55,7 +74,8 @@ export function readBoundApplication(
   );
 }
 
-function readApplication(path: string): Checked<ApplicationFile> {
+/** Does not run it. */
+export function readApplication(path: string): Checked<ApplicationFile> {
   try {
     const bytes = new Uint8Array(readFileSync(path));
     if (!isUtf8(bytes)) return refuse(`${path}: is not JavaScript in UTF-8; save it in that encoding`);
@@ -65,11 +85,8 @@ function readApplication(path: string): Checked<ApplicationFile> {
   }
 }
 
-/** Runs the module, and checks its shape. With `standsFor`, it replays that cluster's log, whatever its own hash is. */
-export async function loadApplication(
-  source: string | ApplicationFile,
-  standsFor?: Genesis,
-): Promise<Checked<LoadedApplication>> {
+/** Runs the module, and checks its shape. */
+export async function loadApplication(source: string | ApplicationFile): Promise<Checked<LoadedApplication>> {
   const file = typeof source === "string" ? readApplication(source) : ({ ok: true, value: source } as const);
   if (!file.ok) return file;
   const { path, bytes, hash } = file.value;
@@ -77,11 +94,13 @@ export async function loadApplication(
   const named = Buffer.concat([bytes, Buffer.from(`\n// ${++loads}\n//# sourceURL=${applicationName}`)]);
   const url = `data:text/javascript;base64,${named.toString("base64")}`;
   try {
-    const { create } = await import(url);
+    const { create, commandMs = 0 } = await import(url);
     if (typeof create !== "function") return refuse(`${path}: must export the function create`);
+    if (typeof commandMs !== "number" || !(commandMs >= 0 && commandMs <= commandMsMax))
+      return refuse(`${path}: commandMs must be a number from 0 to ${commandMsMax}`);
     startApplication(create, startApplication(create).snapshot());
-    loaded.set(bytesToHex(standsFor?.application ?? hash), create);
-    return { ok: true, value: { ...file.value, create } };
+    loaded.set(bytesToHex(hash), { create, commandMs });
+    return { ok: true, value: { ...file.value, create, commandMs } };
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
     const [, imported] = /^Failed to resolve module specifier (".*?") from /.exec(text) ?? [];
@@ -105,14 +124,67 @@ export async function loadBoundApplication(
   return file.value === undefined ? { ok: true, value: undefined } : loadApplication(file.value);
 }
 
-/** Undefined for a cluster that runs contracts. Throws if the operator has not named its module. */
-export function applicationOf({ application: hash }: Genesis): CreateApplication | undefined {
-  if (hash === undefined) return undefined;
-  const create = loaded.get(bytesToHex(hash));
-  if (create !== undefined) return create;
-  throw new Error(
-    `replaying this ledger runs its application, with SHA-256 ${bytesToHex(hash)}; if you trust that file, name it with --application`,
-  );
+/** The loads in progress, by hash. */
+const loading = new Map<string, Promise<void>>();
+
+/** For a version that a change names. If it does not load, it counts as one whose `create` throws, so that the log can go on. */
+export function loadVersion(file: ApplicationFile): Promise<void> {
+  const hash = bytesToHex(file.hash);
+  const load = async (): Promise<void> => {
+    const module = await loadApplication(file);
+    loading.delete(hash);
+    if (module.ok) return;
+    const create = (): never => {
+      throw new Error(module.reason);
+    };
+    loaded.set(hash, { create, commandMs: 0 });
+  };
+  const promise = loading.get(hash) ?? load();
+  loading.set(hash, promise);
+  return promise;
+}
+
+export function isLoaded(hash: string): boolean {
+  return loaded.has(hash);
+}
+
+/** Loads the versions with which a verb replays a log, and forgets all others. With `correcting`, the last one may stand in for a version of that cluster. */
+export async function loadForReplay(paths: readonly string[], correcting?: Genesis): Promise<Checked<undefined>> {
+  loaded.clear();
+  standIn = undefined;
+  for (const [position, path] of paths.entries()) {
+    const file = readApplication(path);
+    if (!file.ok) return file;
+    if (correcting?.application === undefined || position < paths.length - 1) await loadVersion(file.value);
+    else {
+      const module = await loadApplication(file.value);
+      if (!module.ok) return module;
+      standIn = { first: bytesToHex(correcting.application), module: module.value };
+    }
+  }
+  return { ok: true, value: undefined };
+}
+
+/** `loadForReplay` for the flag `--application`, which a cluster needs if and only if it runs an application. */
+export async function loadNamedVersions(genesis: Genesis, paths: readonly string[]): Promise<Checked<unknown>> {
+  if (genesis.application !== undefined && paths.length > 0) return loadForReplay(paths);
+  return readBoundApplication(genesis, paths[0], "--application");
+}
+
+/** A version of the application whose first one is `first`. Throws `MissingApplication`. */
+export function moduleOf(first: string, hash: string): ApplicationModule {
+  const module = loaded.get(hash);
+  if (
+    standIn?.first === first &&
+    (module === undefined || [standIn.replaces, bytesToHex(standIn.module.hash)].includes(hash))
+  ) {
+    standIn.replaces ??= hash;
+    if (standIn.replaces === hash) return standIn.module;
+    // It cannot be two versions. If the log names this very file, the other one was forgotten.
+    throw new MissingApplication(isLoaded(standIn.replaces) ? hash : standIn.replaces);
+  }
+  if (module === undefined) throw new MissingApplication(hash);
+  return module;
 }
 
 function refuse(reason: string): Checked<never> {

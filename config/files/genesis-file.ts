@@ -24,6 +24,9 @@ export type Founding = { readonly genesis: Genesis; readonly clusterId: Digest }
 const [version, versionWithMore, versionWithRules] = [1, 2, 3];
 const groups = ["validators", "clients", "admins"] as const;
 
+/** Checking a key takes a square root, so a program that connects a thousand clients must not check all keys for each of them. */
+let lastRead: { readonly text: string; readonly parsed: Checked<Founding> } | undefined;
+
 /** Reads and checks the file; a reason says where the mistake is and how to correct it. */
 export function readGenesisFile(path: string): Checked<Founding> {
   let text: string;
@@ -35,7 +38,8 @@ export function readGenesisFile(path: string): Checked<Founding> {
       reason: unreadable(error, path, "copy the cluster's genesis.json there, or correct [node] genesis"),
     };
   }
-  const parsed = parseGenesis(text);
+  if (lastRead?.text !== text) lastRead = { text, parsed: parseGenesis(text) };
+  const { parsed } = lastRead;
   return parsed.ok ? parsed : { ok: false, reason: `${path}: ${parsed.reason}` };
 }
 

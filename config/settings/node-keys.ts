@@ -56,6 +56,7 @@ export type NodeConfigFile = {
     readonly candidateDelayMs: number;
     readonly fairnessTimeoutMs: number;
     readonly timeoutScale?: number;
+    readonly votesThroughLeader?: "auto" | "always" | "never";
     readonly windowBatches: number;
     readonly batchDelayMs: number;
     readonly batchCommandsMax: number;
@@ -186,6 +187,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         },
       ),
       timeoutScale,
+      // Without a default, so that `init` leaves it out: version 0.5 refuses it.
+      votesThroughLeader: {
+        about:
+          "Whether followers vote through the leader, which saves messages and adds two hops. With auto, nodes that share processors do.",
+        schema: { enum: ["auto", "always", "never"] },
+        expects: '"auto" or "always" or "never"',
+        isOptional: true,
+      },
       // Guess: enough to hide a round trip between continents behind batches; the benchmark would settle it.
       windowBatches: wholeNumber("Batches a leader sends before the first is answered.", {
         min: 1,

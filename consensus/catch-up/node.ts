@@ -11,6 +11,8 @@ import { isActive } from "../change.ts";
 import { appliedIndexOf } from "../pacing/backlog.ts";
 import type { Event as CoreEvent } from "../protocol.ts";
 import { type State as Core, commitIndexOf } from "../state.ts";
+import { lastIndex } from "../tail.ts";
+import { seesProgress } from "../timers.ts";
 import { type CatchUp, catchUp, createCatchUp, sessionOf } from "./catch-up.ts";
 import { nearEntriesMax } from "./limits.ts";
 import { hasBegun, reportedCommitIndex } from "./node-reports.ts";
@@ -82,8 +84,10 @@ export function tickNode(node: NodeCatchUp, core: Core, now: number, isReachedBy
 function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Position {
   const { configuration, origin, tail, role, sync, backlog } = core;
   const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
+  // In a slow round, peers have nothing to answer.
+  const isOnlySlow = seesProgress(core) && knownIndex(core) <= lastIndex(tail) && core.pendingCommit === undefined;
   // A validator that began to learn goes on until there is a leader to follow.
-  const isLost = sync.fetchFailures >= failuresMin || (sessionOf(state) !== undefined && !hasLeader);
+  const isLost = (sync.fetchFailures >= failuresMin && !isOnlySlow) || (sessionOf(state) !== undefined && !hasLeader);
   return {
     committed: { index: tail.base, hash: tail.baseHash },
     inForce: { configuration, origin },

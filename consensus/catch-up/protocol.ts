@@ -52,10 +52,11 @@ export type Need = {
    * - pruned: f+1 validators no longer have the next entry
    * - stalled: fewer say so, but no node sends it
    * - new: the replica is empty, and the log is long
+   * - far: a gateway starts far behind, and fetches the entries before the snapshot later
    * - lost: the replica has no state from which its log continues
    * - missed: the replica has passed this very index without a checkpoint, and only stores the snapshot
    */
-  readonly why: "pruned" | "stalled" | "new" | "lost" | "missed";
+  readonly why: "pruned" | "stalled" | "new" | "far" | "lost" | "missed";
   readonly index: LogIndex;
 };
 

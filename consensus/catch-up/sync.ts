@@ -12,6 +12,7 @@ import { enterTerm, raiseLock } from "../election.ts";
 import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
 import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
+import { patienceTicks } from "../pacing/round-time.ts";
 import type { Effect, SyncHeader } from "../protocol.ts";
 import { contradictedLeader } from "../shown-lies.ts";
 import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
@@ -61,7 +62,10 @@ export function askIfStalled(state: State): Effect[] {
     state.sync.stalledTick = state.tick;
     return [];
   }
-  if (state.tick - state.sync.stalledTick < 2 * state.config.heartbeatTicks || !mayAsk(state)) return [];
+  // In a slow round, the answer would only bring entries that this node has.
+  const isLacking = state.sync.aheadIndex > lastIndex(state.tail);
+  const patience = Math.max(2 * state.config.heartbeatTicks, isLacking ? 0 : patienceTicks(state));
+  if (state.tick - state.sync.stalledTick < patience || !mayAsk(state)) return [];
   return askOneOf(state, state.validators);
 }
 

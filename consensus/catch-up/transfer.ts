@@ -80,6 +80,8 @@ export function advanceTransfer(session: Session, transfer: Transfer): Install |
     const { manifest, head } = chosen;
     return { kind: "install", why: need.why, manifest, head, fromIndex: trusted.inForce.origin.index, proofs };
   }
+  // A young cluster has no snapshot, which is no fault while the log arrives.
+  if (need.why === "far" && (isUpToDate(session.learner) || session.now >= transfer.deadline)) return "needless";
   if (session.now >= transfer.deadline) return "late";
   for (const node of session.members.connected) askIfDue(session, transfer, node);
   return undefined;

@@ -6,10 +6,12 @@
  * The applier reports how far it is and how long each client's commands took. These times are measured on this machine:
  * they affect turns and batches, never an outcome.
  */
+
 import type { Segment } from "../../wire/entries.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
 import type { Effect } from "../protocol.ts";
 import { type ApplierGate, createApplierGate, passCommitted, passMore } from "./applier-gate.ts";
+import { declaredWorkOf } from "./command-cost.ts";
 import { type CommandPool, clientOf } from "./command-pool.ts";
 import { aheadWorkMax, batchWorkMax, paceMax, paceMin, uncommittedWorkMax } from "./limits.ts";
 import { expectedWorkIn, workIn } from "./log-work.ts";
@@ -21,7 +23,7 @@ type Run = {
   readonly work: number;
   /** Its expected work; 0 if this node did not acknowledge the entries, and only learned of the commit. */
   readonly acknowledgedWork: number;
-  /** Expected work of each client's commands, from their bytes alone. */
+  /** Expected work of each client's commands, from their bytes, and what an application declares. */
   readonly expected: ReadonlyMap<number, number>;
 };
 
@@ -62,6 +64,9 @@ export function addCommitted(
   for (const { entries } of segments) {
     for (const [client, work] of workIn(pool, entries).byClient)
       expected.set(client, (expected.get(client) ?? 0) + work);
+    if (pool.declaredWork === 0) continue;
+    for (const client of entries.clients.subarray(0, entries.count))
+      expected.set(client, (expected.get(client) ?? 0) + declaredWorkOf(pool, client));
   }
   let work = 0;
   for (const [client, sum] of expected) work += sum * clientOf(pool, client).pace;

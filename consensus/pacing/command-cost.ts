@@ -2,6 +2,7 @@
  * Estimates what a client's command costs the cluster: work for the state machine, bytes, room while it waits. Only
  * turns, batches and admission depend on it, never an outcome, so nodes may estimate differently.
  */
+import { changersFrom } from "../../wire/commanders.ts";
 
 /** Estimates how many microseconds the state machine takes for the command whose payload is [start, end) of `data`. */
 export type ExpectedWork = (data: Uint8Array, start: number, end: number) => number;
@@ -16,6 +17,14 @@ const workPerByte = 0.01;
 /** Cost of a command for its client's turn, in microseconds of a node's time. */
 export function turnCostOf(bytes: number, work: number): number {
   return ownWork + workPerByte * bytes + work;
+}
+
+/**
+ * The microseconds that an application declares for a command of this client. They add to paced work, but not to the expected work that
+ * followers enforce: nodes learn of a new version at different times.
+ */
+export function declaredWorkOf({ declaredWork }: { readonly declaredWork: number }, client: number): number {
+  return client < changersFrom ? declaredWork : 0;
 }
 
 const roomBytes = 4096;

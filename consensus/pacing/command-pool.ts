@@ -7,7 +7,7 @@ import { type Allocate, digestAt, type Entries, gather, gatherHints, isSparse, t
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
 import type { RepeatedCommand } from "../protocol.ts";
 import { createRequestWindow, mark, type RequestWindow, standingOf } from "../request-window.ts";
-import { type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
+import { declaredWorkOf, type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
 import { turnCostMax } from "./limits.ts";
 import type { Work } from "./log-work.ts";
 import { hasRequest, type RequestSet, setRequests } from "./request-set.ts";
@@ -32,6 +32,8 @@ export type Waiting = {
   readonly work: number;
   /** False if it has been in the log: its room was given back then. */
   readonly takesRoom: boolean;
+  /** True if this node got it from its client, and not only from peers. */
+  isFromClient: boolean;
   /** True once it left the pool other than by its turn. */
   gone: boolean;
   /** The tick at which it was last relayed to the present leader, if it was. */
@@ -55,6 +57,8 @@ type Client = {
 
 export type CommandPool = {
   readonly workOf: ExpectedWork;
+  /** See `declaredWorkOf`. */
+  declaredWork: number;
   readonly workCache: WeakMap<Entries, Work>;
   readonly clients: Map<number, Client>;
   readonly turns: Turns<Waiting>;
@@ -76,6 +80,7 @@ const goneMax = 4096;
 export function createCommandPool(workOf: ExpectedWork): CommandPool {
   return {
     workOf,
+    declaredWork: 0,
     workCache: new WeakMap(),
     clients: new Map(),
     turns: createTurns(turnCostMax),
@@ -84,6 +89,12 @@ export function createCommandPool(workOf: ExpectedWork): CommandPool {
     left: new Map(),
     stale: [],
   };
+}
+
+/** The paces so far were measured against another declaration. */
+export function declareWork(pool: CommandPool, work: number): void {
+  pool.declaredWork = work;
+  for (const client of pool.clients.values()) client.pace = 1;
 }
 
 export function clientOf(pool: CommandPool, id: number): Client {
@@ -125,7 +136,9 @@ export function addCommands(
       giveRoom(pool, waiting);
       continue;
     }
-    if (client.requests.has(request) || hasRequest(client.logged, request)) {
+    const known = client.requests.get(request);
+    if (known !== undefined || hasRequest(client.logged, request)) {
+      if (known !== undefined) known.isFromClient ||= waiting.isFromClient;
       giveRoom(pool, waiting);
       continue;
     }
@@ -141,7 +154,8 @@ export function addCommands(
 function waitingOf(pool: CommandPool, entries: Entries, row: number, since: number, takesRoom: boolean): Waiting {
   const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
   const request = entries.requests[row] ?? 0;
-  return { entries, row, request, since, work, takesRoom, gone: false, relayedTick: undefined };
+  const isFromClient = (entries.payers?.[row] ?? 0) > 0;
+  return { entries, row, request, since, work, takesRoom, isFromClient, gone: false, relayedTick: undefined };
 }
 
 /** Copies commands that arrived together out of their memory, if that holds mostly other bytes: only theirs take room. */
@@ -156,7 +170,7 @@ export function compactWaiting(added: readonly Waiting[], allocate: Allocate): v
   }
 }
 
-type BatchLimits = {
+export type BatchLimits = {
   readonly countMax: number;
   readonly bytesMax: number;
   /** Work of the state machine in microseconds. */
@@ -181,7 +195,7 @@ export function removeBatch(
     const { entries, row, request } = waiting;
     const client = clientOf(pool, entries.clients[row] ?? 0);
     const size = bytesOf(waiting);
-    const cost = waiting.work * client.pace;
+    const cost = (waiting.work + declaredWorkOf(pool, entries.clients[row] ?? 0)) * client.pace;
     if (rows.length === countMax || (rows.length > 0 && (bytes + size > bytesMax || work + cost > workMax))) break;
     bytes += size;
     work += cost;

@@ -62,7 +62,8 @@ export function openApi(token: string | undefined): Api {
   // A proxy may serve the page under a path.
   const url = new URL(".", location.href).href;
   const gateway = openGateway(url, token);
-  const ledger = openLedger(url, token === undefined ? {} : { token });
+  // An open page may outlast its cluster, and the next one begins at index 1.
+  const ledger = openLedger(url, { staleReads: true, ...(token !== undefined && { token }) });
   const openKeys = new Map<string, string | undefined>();
   const module: Api["module"] = (path) =>
     gateway.json(`/v1/modules/${path.split("/").map(encodeURIComponent).join("/")}`);

@@ -78,7 +78,8 @@ function BalanceTable({ address, index, book, balances }: Balances & Pick<ViewPr
   const { keeper, from, at, depth } = address.query;
   const page = readIndex(address.query.page) ?? 1;
   const shown = balances.slice((page - 1) * pageSize, page * pageSize);
-  const rows = shown.map(({ account, opening, debits, credits, balance, owner, floor, allowsDebits }) => {
+  const rows = shown.map((row) => {
+    const { account, opening, debits, credits, undoneDebits, undoneCredits, balance, owner, floor, allowsDebits } = row;
     // A sum has no statement, so it leads to the accounts that it adds up.
     const href =
       depth === undefined
@@ -89,6 +90,7 @@ function BalanceTable({ address, index, book, balances }: Balances & Pick<ViewPr
       !isOwn && [" owned by ", h(MemberLink, { principal: owner })],
       floor && ` at least ${grouped(floor)}`,
       allowsDebits && " anyone may debit",
+      undoneDebits && undoneCredits && ` undone: debits ${grouped(undoneDebits)}, credits ${grouped(undoneCredits)}`,
     ];
     return [
       [link(href, isolated(account)), h("small", null, terms)],

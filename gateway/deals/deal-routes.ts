@@ -214,7 +214,10 @@ async function takeStep(
     fingerprint: `${step.deal} ${hash("sha256", bytes)}`,
   });
   const show = (taken: Taken): Answer => {
-    if (!taken.ok) return problem(taken.code, taken.reason + adviceOn[taken.effect], { effect: taken.effect });
+    // A name's other meaning may be the cause of a refusal, and callers do not read the warnings of an error.
+    const note = taken.warning ? `; ${taken.warning}` : "";
+    if (!taken.ok) return problem(taken.code, taken.reason + note + adviceOn[taken.effect], { effect: taken.effect });
+    if (taken.warning) call.warnings.push(taken.warning);
     onIndexes([taken.value.index]);
     return json(taken.value);
   };

@@ -1,15 +1,87 @@
-/** The names that a deal's calls, limits and queries may use as `@name`. */
-import type { NamedMember } from "../../hopper/json/member-names.ts";
+/**
+ * The names that a deal's calls, limits and queries may use as `@name`.
+ *
+ * Rule  a deal keeps the meaning under which it was opened: in version 0.4 a card's name was its party, and since then members come first
+ * Rule  unless the opening states the meaning, a caller is told of each name that has two
+ */
+import { positions } from "../../deals/items.ts";
+import { decodeContract } from "../../deals/private-machine.ts";
+import {
+  type NamedMember,
+  nameOfPrincipal,
+  namesInJson,
+  namesUsedIn,
+  principalNamed,
+} from "../../hopper/json/member-names.ts";
+import { principalNotation } from "../../hopper/json/readable.ts";
+import type { Call } from "../../sdk/types.ts";
 import type { Host } from "./host.ts";
+import { contentOf, hasCardNames } from "./store.ts";
 
-/** The cluster's members, as in public calls. A card adds its name only if no member has it. Empty if `input` has no `@`. */
-export async function namesForInput({ folder, ledger }: Host, input: unknown): Promise<readonly NamedMember[]> {
-  if (!JSON.stringify(input ?? "").includes("@")) return [];
-  const all = [...(await ledger.members())];
-  for (const { card } of [...folder.own(), ...folder.partners()]) {
+type Names = { readonly names: readonly NamedMember[]; readonly warning?: string };
+type Party = Pick<NamedMember, "name" | "principal">;
+
+/** `input` is a query or a call. There are no names if it has no `@`. */
+export async function namesForInput(
+  { folder, ledger, store }: Host,
+  deal: string | undefined,
+  input: string | Omit<Call, "module"> | undefined,
+): Promise<Names> {
+  if (deal === undefined || input === undefined || !JSON.stringify(input).includes("@")) return { names: [] };
+  const members = await ledger.members();
+  const cards = [...folder.own(), ...folder.partners()].map(({ card }) => card);
+  const present = membersFirst(members, cards);
+  if (decodeContract(contentOf(store, deal, positions.action))?.names === "members") return { names: present };
+  const former = cardsFirst(present, cards);
+  const isFormer = hasCardNames(store, deal);
+  const texts =
+    typeof input === "string"
+      ? [input]
+      : [input.command, ...(input.expect ?? []).filter((limit) => typeof limit === "string")];
+  const warning = [...new Set([...texts.flatMap(namesUsedIn), ...namesInJson(input)])]
+    .map((name) => twoMeanings(name, present, former, isFormer))
+    .filter((text) => text !== undefined)
+    .join(". ");
+  return { names: isFormer ? former : present, ...(warning && { warning }) };
+}
+
+/** As in public calls. A card adds its name only if no member has it. */
+function membersFirst(members: readonly NamedMember[], cards: readonly Party[]): readonly NamedMember[] {
+  const all = [...members];
+  for (const card of cards) {
     const names = [card.name, `${card.name}-gateway`];
     if (all.some(({ name }) => names.includes(name))) continue;
     all.push(...names.map((name) => ({ role: "party", name, principal: card.principal, former: [] })));
   }
   return all;
+}
+
+/** As in version 0.4, where the newest card of each party counted. */
+function cardsFirst(members: readonly NamedMember[], cards: readonly Party[]): readonly NamedMember[] {
+  const names = new Map(cards.toReversed().map(({ principal, name }) => [principal, name]));
+  const parties = [...names].map(([principal, name]) => ({ role: "client", name, principal, former: [] }));
+  // A partner chooses its own name. If another client has that name, both stay, and the name is refused as ambiguous.
+  const isReplaced = ({ role, name, principal, former }: NamedMember): boolean =>
+    parties.some(
+      (party) => party.name === name && (role !== "client" || [principal, ...former].includes(party.principal)),
+    );
+  return [...parties, ...members.filter((member) => !isReplaced(member))];
+}
+
+/** Undefined if the name has only one. */
+function twoMeanings(
+  name: string,
+  present: readonly NamedMember[],
+  former: readonly NamedMember[],
+  isFormer: boolean,
+): string | undefined {
+  const member = principalNamed(present, name);
+  const party = principalNamed(former, name);
+  if (!member.ok || !party.ok || member.value === party.value || typeof party.value !== "string") return undefined;
+  const naming = nameOfPrincipal(present, party.value);
+  const ofParty = naming === undefined || naming.isFormer ? principalNotation(party.value) : `@${naming.name}`;
+  const ofMember = principalNotation(member.value);
+  return isFormer
+    ? `in this deal of version 0.4, @${name} is the party ${ofParty}; for the @${name} of public calls, write ${ofMember}`
+    : `@${name} is read as in public calls, but version 0.4, which may have opened this deal, read it as the party; write ${ofParty} for the party, or else ${ofMember}`;
 }

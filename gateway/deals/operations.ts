@@ -16,7 +16,7 @@ import type { PublicRows } from "./public-rows.ts";
 import { showDeal, showStep } from "./show.ts";
 import { dealsAfter, erase, isErased, missingDocuments, openedAt, placesOf, purge, stepsFrom } from "./store.ts";
 
-/** With a `warning`, the answer comes from a copy that may be out of date. */
+/** With a `warning`, the answer comes from a copy that may be out of date, or a name has two meanings. */
 export type Read<T> = Decided<T> & { readonly warning?: string | undefined };
 
 /** The deal's public row; without the ledger, the row as the party last saw it. Also accepts a partial, lost or erased deal. */
@@ -86,16 +86,18 @@ export async function queryDeal(
   expression: string,
   atLeast: number,
 ): Promise<Read<QueryResult>> {
-  const named = resolveNames(await namesForInput(host, expression), expression);
-  if (!named.ok) return refusal("malformed", named.reason);
   const view = await readCopy(host, id, atLeast);
   if (!view.ok) return view;
+  const { names, warning: ofNames } = await namesForInput(host, id, expression);
+  const named = resolveNames(names, expression);
+  if (!named.ok) return refusal("malformed", named.reason);
   const machine = machineOf(host, id);
   if (!machine.ok) return machine;
   const { contracts, module } = machine.value;
   const { index } = (view.warning && host.store.deal(id)) || view.value;
   const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
-  return { ...view, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
+  const warning = [view.warning, ofNames].filter(Boolean).join(". ");
+  return { ...view, warning, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 
 export async function getDocument(host: Host, id: string, seal: string): Promise<Read<Document>> {

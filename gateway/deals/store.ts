@@ -128,7 +128,12 @@ function adopt(store: Store, party: string, cluster: string): void {
   } else if (version !== format) throw new Error("a newer version of Juno has written it; use that version");
   const [owner] = all(store, "SELECT * FROM owner");
   if (owner?.party !== party) throw new Error(`it has the deals of another party, ${owner?.party}; move it away`);
-  if (all(store, "SELECT 1 FROM sqlite_schema WHERE name = 'receipt'").length === 0) store.db.exec(additions);
+  store.db.exec("CREATE TABLE IF NOT EXISTS card_names (deal TEXT PRIMARY KEY) STRICT");
+  if (all(store, "SELECT 1 FROM sqlite_schema WHERE name = 'receipt'").length === 0) {
+    store.db.exec(additions);
+    // A backup's deals may have gone on under version 0.5.
+    if (Number(owner.is_backup) === 0) store.db.exec("INSERT OR IGNORE INTO card_names SELECT id FROM deal");
+  }
   // The log of a recovered cluster may end before these indexes, and lack these declarations.
   if (owner.cluster !== cluster) store.db.exec("UPDATE deal SET log_index = 0; UPDATE erasure SET is_declared = 0");
   if (Number(owner.is_backup) === 1) run(store, "UPDATE deal SET doubt_until = ?", Date.now() + stepLifeMs);
@@ -178,6 +183,11 @@ export function sourcesOf(store: Store, id: string): DealContract | undefined {
   const kept = (): Uint8Array | undefined =>
     bytesOf(all(store, "SELECT * FROM contract WHERE deal = ?", id)[0]?.content);
   return store.allowed(contractOf(store, id)?.hash ?? "") ?? decodeContract(kept() ?? new Uint8Array(0));
+}
+
+/** True if the party had the deal under version 0.4, and never ran 0.5, which read names in another way. */
+export function hasCardNames(store: Store, deal: string): boolean {
+  return all(store, "SELECT 1 FROM card_names WHERE deal = ?", deal).length > 0;
 }
 
 /** The deal's head when a call with this key first arrived. It outlasts refusals and restarts. */

@@ -51,7 +51,9 @@ export type Asked = {
 };
 
 type Refused = Omit<Refusal, "code"> & { readonly code: Refusal["code"] | "key-reused" };
-export type Taken = { readonly ok: true; readonly value: DealStep } | (Refused & { readonly effect: Effect });
+export type Taken = ({ readonly ok: true; readonly value: DealStep } | (Refused & { readonly effect: Effect })) & {
+  readonly warning?: string | undefined;
+};
 
 /** `group` names the parties. Each group has limits of its own, so that a silent partner delays only its own deals. */
 type Active = {
@@ -101,7 +103,9 @@ export async function takeStep(host: Host, { active, queues }: Requests, asked: 
     const end = await Promise.race([previous, late]);
     // Each step in the queue would wait for the same silent partner in turn.
     const isOver = end?.ok === false && (end === late || end.code === "no-partner");
-    return isOver ? refuse(host, key, asked, end) : takeNow(host, bound, asked);
+    if (isOver) return refuse(host, key, asked, end);
+    const { names, warning } = await namesForInput(host, id, asked.call);
+    return { ...(await takeNow(host, bound, asked, names)), ...(warning && { warning }) };
   });
   const last = previous.then(() => taken).catch(() => undefined);
   active.set(key, { fingerprint, group, bytes, taken });
@@ -127,11 +131,15 @@ function refuse({ store }: Host, key: string, asked: Asked, refused: Refused, no
 
 type Bound = Pick<Request, "key" | "after"> & { readonly parties: readonly string[] };
 
-async function takeNow(host: Host, { key, after, parties }: Bound, asked: Asked): Promise<Taken> {
+async function takeNow(
+  host: Host,
+  { key, after, parties }: Bound,
+  asked: Asked,
+  names: readonly NamedMember[],
+): Promise<Taken> {
   const { store, ledger, waiting } = host;
   const id = asked.deal;
   const keys = await keysOf(host, parties);
-  const names = await namesForInput(host, asked.call);
   const view = await (id === undefined ? ledger.readRows({ atLeast: 0 }) : followDeal(host, id));
   if (!view.ok) return refuse(host, key, asked, view, -1);
   const flaw = id === undefined ? undefined : flawOfStanding(host, id, view.value);
@@ -217,7 +225,7 @@ function contractOf({ folder }: Host, name: string | undefined): Decided<Uint8Ar
     return refusal("refused", "this gateway does not allow that contract; allow it with juno deal allow");
   if (other !== undefined)
     return refusal("malformed", "contract: several versions of it are allowed; give the hash of one");
-  return { ok: true, value: withoutComments(found) };
+  return { ok: true, value: withoutComments(found, "members") };
 }
 
 function callOf(host: Host, id: string, call: Asked["call"], names: readonly NamedMember[]): Decided<Uint8Array> {

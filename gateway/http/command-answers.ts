@@ -1,6 +1,13 @@
 /** The one mapping from the ends of commands to HTTP. Each refusal says in `effect` whether the command took effect. */
 
-import { type AgreedResult, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
+import {
+  type AgreedResult,
+  ClusterReplaced,
+  ReadOnly,
+  RequestTaken,
+  StillPending,
+  TooOldToTell,
+} from "../../client/job.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
@@ -45,6 +52,7 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof RequestTaken) return undecided("busy", error.message);
   if (error instanceof TooOldToTell)
     return undecided("gone", "the validators no longer know this command, and the gateway lacks that part of the log");
+  if (error instanceof ClusterReplaced) return undecided("no-quorum", error.message);
   if (error instanceof StillPending) return undecided("no-quorum", "the gateway stops");
   if (resultCodeOf(error) !== undefined) return undecided("full", `keys.sqlite cannot be written: ${error}`);
   return undecided("internal", error instanceof Error ? error.message : String(error));

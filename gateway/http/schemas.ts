@@ -266,6 +266,10 @@ const balance = z.object({
   opening: decimal.exactOptional().describe("For a period: the balance before it. `balance` is then the closing one."),
   debits: decimal.exactOptional().describe("For a period: the sum of its positive legs."),
   credits: decimal.exactOptional().describe("For a period: the sum of its negative legs."),
+  undoneDebits: decimal
+    .exactOptional()
+    .describe("The part of `debits` that is reversed postings and their reversals, if the period has any."),
+  undoneCredits: decimal.exactOptional().describe("The same part of `credits`."),
   balance: decimal,
   owner: jsonValueSchema.exactOptional().describe("Absent with `depth`, like `floor`."),
   floor: decimal.exactOptional().describe("The lowest balance that is allowed, if there is one."),

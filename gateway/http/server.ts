@@ -8,7 +8,8 @@ import type { HttpAddress } from "../../config/http-address.ts";
 import { anyone, type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
 import type { NoCaller } from "../callers/oidc.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";
-import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "../limits.ts";
+import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, restartMs, streamsMax } from "../limits.ts";
+import { waitFor } from "../wait-for.ts";
 import { type Access, indexesOf, traceOf } from "./access-log.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { createRouter, type Match, matchRoute } from "./match-route.ts";
@@ -16,6 +17,13 @@ import { challenge, problem } from "./problems.ts";
 import { type Answer, plainText, type RawCall, type ServedRoute, serverSentType } from "./route.ts";
 
 export type { HttpServer };
+
+export type GatewayServer = HttpServer & {
+  /** Resolves once no request uses the present routes. The port stays open, and new requests wait briefly for `resume`. */
+  readonly pause: () => Promise<void>;
+  /** Goes on with these routes, at the same address. */
+  readonly resume: (options: ServerOptions) => void;
+};
 
 export type ServerOptions = {
   readonly address: HttpAddress;
@@ -37,11 +45,15 @@ type Visit = Pick<RawCall, "onIndexes"> & { caller: Caller | undefined; refusal?
 type Indexes = ReturnType<typeof indexesOf>;
 
 /** Resolves once it listens. */
-export async function serve(options: ServerOptions): Promise<HttpServer> {
-  const { guards, routes, idleMs, onAnswered, onAccess } = options;
-  const router = createRouter(routes);
+export async function serve(first: ServerOptions): Promise<GatewayServer> {
+  const { guards, idleMs } = first;
+  let options = first;
+  let router = createRouter(first.routes);
+  let paused: PromiseWithResolvers<void> | undefined;
   const respond = async (request: HttpRequest): Promise<Answer> => {
     const startedAt = performance.now();
+    if (paused !== undefined && request.path !== "/livez") await waitFor(paused.promise, restartMs);
+    const { onAnswered, onAccess } = options;
     const matched = matchRoute(router, request.method, request.path);
     const route = matched.kind === "found" ? matched.route : undefined;
     const visit: Visit = { caller: undefined, onIndexes: (indexes) => onIndexes(indexesOf(indexes)) };
@@ -77,7 +89,29 @@ export async function serve(options: ServerOptions): Promise<HttpServer> {
   };
   const limits = { connectionsMax, headerBytesMax, requestMs, idleMs, drainMs: gatewayDrainMs };
   const server = await listenHttp({ ...options, limits, answer: respond });
-  return server;
+  return {
+    ...server,
+    pause: () => {
+      paused ??= Promise.withResolvers();
+      router = createRouter(options.routes.map(whileRestarting));
+      return server.drain();
+    },
+    resume: (next) => {
+      options = next;
+      router = createRouter(next.routes);
+      paused?.resolve();
+      paused = undefined;
+    },
+  };
+}
+
+function whileRestarting(route: ServedRoute): ServedRoute {
+  if (route.path === "/livez") return route;
+  const detail = "the gateway is starting again; if this lasts, see its log";
+  return {
+    ...route,
+    handle: async ({ headers }) => problem("behind", detail, { effect: route.effectIfUnread?.(headers) }),
+  };
 }
 
 async function answerOf(

@@ -6,6 +6,7 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
 import { atLeastMs } from "../limits.ts";
 import { waitForReplica } from "./fresh-reads.ts";
+import { Missing } from "./history/joined-results.ts";
 import { waitForProof } from "./proof.ts";
 import type { StartedReplica } from "./start-replica.ts";
 
@@ -14,7 +15,10 @@ export async function completeReceipt(
   draft: Receipt,
   { index, signal }: { readonly index?: number; readonly signal?: AbortSignal },
 ): Promise<Checked<Receipt>> {
-  const proof = index === undefined ? undefined : await waitForProof(replica, index as LogIndex, atLeastMs, signal);
+  const proof =
+    index === undefined
+      ? undefined
+      : await waitForProof(replica, index as LogIndex, atLeastMs, signal).catch(unlessMissing);
   if (index !== undefined && proof === undefined)
     return { ok: false, reason: `the gateway does not have entry ${index}` };
   // Only then does the replica know the configuration whose validators have answered.
@@ -24,6 +28,10 @@ export async function completeReceipt(
   const changes = await replica.changes.answers();
   if (!changes.ok) return changes;
   return { ok: true, value: { ...draft, ...(proof === undefined ? {} : { proof }), changes: changes.value } };
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof Missing)) throw error;
 }
 
 function indexOfAnswers({ state }: StartedReplica, { answers: [first = ""] }: Receipt): number {

@@ -74,7 +74,10 @@ export async function waitForReplica(
   if (replica.progress().failure !== undefined) return false;
   const { promise, resolve } = Promise.withResolvers<void>();
   const look = (): void => {
-    if (holds()) resolve();
+    const { stage, isReady } = replica.progress();
+    // The gateway is about to start again from a snapshot, and a waiting request would delay that.
+    const delaysRestart = signal !== undefined && stage === "installing" && !isReady;
+    if (holds() || delaysRestart) resolve();
     else replica.hurry?.();
   };
   replica.hurry?.();

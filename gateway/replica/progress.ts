@@ -24,19 +24,15 @@ export function unlessForked(route: Route, progress: () => Progress): Route {
   return { ...route, handle };
 }
 
-/** Replaces an interim replica's 410 for entries that the gateway is still fetching; undefined for any other answer. */
-export function missingHistory(progress: Progress, { status, content }: Answer): Answer | undefined {
-  const { history, committed = null } = progress;
-  if (history === undefined || status !== 410) return undefined;
-  // Another `first` is that of a table's earlier states.
-  const { first = history.first } = JSON.parse(String(content));
-  return first === history.first
-    ? problem("behind", detailOfHistory(history), { applied: history.fetched, committed, first })
-    : undefined;
+/** The answer to a read that lacks earlier entries; undefined unless the gateway is fetching some. */
+export function stillFetching({ history, committed }: Progress): Answer | undefined {
+  if (history === undefined) return undefined;
+  const { fetched: applied, first } = history;
+  return problem("behind", detailOfHistory(history), { applied, committed: committed ?? null, first });
 }
 
 function detailOfHistory({ first, fetched }: NonNullable<Progress["history"]>): string {
-  return `the state and the entries from ${first} on are here; earlier entries are still being fetched (${Math.min(fetched, first - 1)} of ${first - 1})`;
+  return `the state and the entries from ${first} on are here; earlier entries are still being fetched (${fetched} of ${first - 1})`;
 }
 
 export function replicaHealth(progress: Progress): readonly Health[] {
@@ -55,8 +51,8 @@ export function progressGauges({
   return {
     juno_gateway_applied_index: { help: "The last log entry that this gateway has applied.", samples: [[{}, applied]] },
     juno_gateway_missing_entries: {
-      help: "The old entries that a new gateway cannot serve yet.",
-      samples: [[{}, history === undefined ? 0 : history.first - 1]],
+      help: "The earlier entries that this gateway is still fetching from the nodes.",
+      samples: [[{}, history?.missing ?? 0]],
     },
     juno_gateway_gap_entries: {
       help: "The number of entries in each gap of this gateway's history.",

@@ -1,9 +1,13 @@
 /** Opens a replica's entries and its state. Entries that it cannot continue are set aside as a volume, and never deleted. */
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { HostOptions } from "../../cluster/replica/catch-up-host.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import { markOf, resultsName, setAside } from "./history/volume-files.ts";
+import type { Digest } from "../../wire/types.ts";
+import { removeBooksFile } from "./books/books-file.ts";
+import { openResultsCopies } from "./history/results-copy.ts";
+import { adoptVolume, booksName, eraFolder, markOf, resultsName, setAside } from "./history/volume-files.ts";
 import { Discontinued, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { type Beginning, openResults, type Results } from "./results.ts";
 import { Damaged } from "./results-file.ts";
@@ -11,6 +15,8 @@ import { Damaged } from "./results-file.ts";
 export type FilesOptions = Pick<HostOptions, "genesis" | "verify" | "folder" | "onNote"> & {
   /** The open entries of the folder, if it is a volume. The caller closes them. */
   readonly volume?: Results;
+  /** The file of the application's first version. With it, the replica waits for a missing version instead of failing. */
+  readonly application?: string | undefined;
 };
 
 export const repairNote = "that part is computed again. If this recurs, check the disk";
@@ -27,6 +33,7 @@ export function openReplicaFiles(
   const stateOf = (results: Results): ReplicaState => openReplicaState({ ...options, results, warn, onFailure });
   if (volume !== undefined) return { results: volume, state: stateOf(volume) };
   const cluster = clusterIdOf(sha256, options.genesis);
+  adoptInterim(folder, cluster);
   if (markOf(folder, "unused") !== undefined)
     warn(`the log is read again; the gateway's former copy is in ${setAside(folder, cluster, { isWhole: true })}`);
   let beginning: Beginning | undefined;
@@ -53,4 +60,16 @@ export function openReplicaFiles(
       else onNote("info", `the entries up to ${error.last} are kept in ${setAside(folder, cluster, error)}`);
     }
   }
+}
+
+/** Up to Juno 0.5, a gateway that started far behind kept its newest entries in `interim`. The nodes may have pruned them since. */
+function adoptInterim(data: string, cluster: Digest): void {
+  const folder = join(data, "interim");
+  if (!existsSync(folder)) return;
+  const opened = new DisposableStack();
+  const hasEntries = openResultsCopies(folder, cluster, opened).some(({ base, last }) => last > base);
+  opened.dispose();
+  removeBooksFile(join(folder, booksName));
+  if (hasEntries) adoptVolume(eraFolder(data, cluster), folder);
+  else rmSync(folder, { recursive: true, force: true });
 }

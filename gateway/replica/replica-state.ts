@@ -6,17 +6,26 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { alignCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { disagreementOf, disagreementText } from "../../actors/applier/disagreement.ts";
 import { type Mail, receive } from "../../actors/applier.ts";
 import { createCheckpointFiles, forgetCheckpoint } from "../../cluster/replica/checkpoint-files.ts";
 import type { Trust } from "../../cluster/replica/known-log.ts";
 import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../../cluster/replica/open-applier.ts";
 import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
+import { isLoaded } from "../../config/files/application-file.ts";
+import {
+  createVersionLoader,
+  missingText,
+  untilLoaded,
+  type VersionLoader,
+} from "../../config/files/application-versions.ts";
 import { standingOf } from "../../consensus/request-window.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
+import { versionAt } from "../../wire/application-version.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
@@ -33,6 +42,8 @@ export type ReplicaState = {
   readonly machine: StateMachine;
   readonly appliedIndex: () => LogIndex;
   readonly past: PastRows;
+  /** Why an operator has to look at this state; undefined if all is well. */
+  readonly fault: () => string | undefined;
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
@@ -41,6 +52,8 @@ export type ReplicaState = {
    * Throws if the state then differs from the one that validators agree on.
    */
   readonly apply: (segment: Segment, until: number) => (Uint8Array | undefined)[];
+  /** True while `apply` cannot go on, since the next entry needs another version of the application. */
+  readonly isLoading: () => boolean;
   /** To be called when no more entries wait: checkpoints are encoded then. */
   readonly idle: () => void;
   /** Hash of the state in hex, as `juno status` shows it for nodes. */
@@ -49,8 +62,6 @@ export type ReplicaState = {
   readonly missedCheckpoint: () => LogIndex;
   /** Makes the next checkpoints where validators do, given one that was missed. */
   readonly alignWith: (missed: SnapshotManifest) => void;
-  /** To be called when the stored entries begin again after the applied one: receipts need the outcome tree up to there. */
-  readonly keepTreeEdge: () => void;
   readonly close: () => Promise<void>;
 };
 
@@ -74,6 +85,7 @@ type Options = Trust & {
   readonly folder: string;
   /** Present for a volume. Nobody reads its tables, so their past rows are not kept. */
   readonly volume?: Results;
+  readonly application?: string | undefined;
   readonly warn: (text: string) => void;
   /** Called with what `apply` would throw, if it turns out later. */
   readonly onFailure: (error: unknown) => void;
@@ -114,6 +126,7 @@ export function openReplicaState(options: Options): ReplicaState {
     checkpoint: files.begin,
     hashState: hashes.begin,
     agreed: files.keep,
+    warn,
     diverged: (index) => {
       forgetCheckpoint(file);
       throw new Diverged(`the gateway's state at index ${index} differs from the one that validators agree on`);
@@ -127,14 +140,18 @@ export function openReplicaState(options: Options): ReplicaState {
   const config = { checkpointEvery: checkpointEntries };
   const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
   const past = createPastRows(state.appliedIndex);
-  const keepTreeEdge = (): void => state.tree && options.results.addTree(state.tree, true);
-  keepTreeEdge();
+  if (state.tree !== undefined) options.results.addTree(state.tree, true);
   opened.move();
+  const loading: Loading = {
+    loader: options.application === undefined ? undefined : createVersionLoader(options.application, warn),
+    hash: undefined,
+  };
   return {
     genesis,
     machine,
     past,
-    keepTreeEdge,
+    fault: () => faultOf(state, loading),
+    isLoading: () => loading.hash !== undefined && !isLoaded(loading.hash),
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
     apply: (segment, until) => {
@@ -142,6 +159,7 @@ export function openReplicaState(options: Options): ReplicaState {
       const found: (Uint8Array | undefined)[] = [];
       for (let index = segment.first; index <= lastOf(segment); index++) {
         const row = index - segment.first;
+        if (mustLoad(loading, segment, row)) break;
         const payload = payloadAt(segment.entries, row);
         const mustPause = (): boolean => performance.now() >= until;
         const sender = { signers: machine.signersOf(segment.entries.clients[row] ?? 0), now: machine.now() };
@@ -161,10 +179,31 @@ export function openReplicaState(options: Options): ReplicaState {
     alignWith: ({ index, length: size }) => alignCheckpoints(state.checkpoints, { index, size }, state.appliedIndex),
     close: () => {
       clearTimeout(timer);
+      if (loading.loader !== undefined) loading.loader.isClosed = true;
       spill.close();
       return files.close();
     },
   };
+}
+
+/** `hash` is the version that the loader was last asked for. */
+type Loading = { readonly loader: VersionLoader | undefined; hash: string | undefined };
+
+/** True if the entry needs a version that is not loaded yet; then it begins to load that. */
+function mustLoad(loading: Loading, { first, entries }: Segment, row: number): boolean {
+  if (loading.loader === undefined) return false;
+  const hash = versionAt(entries, row);
+  if (hash === undefined || isLoaded(hash)) return false;
+  if (hash !== loading.hash) void untilLoaded(loading.loader, hash, `entry ${first + row}`);
+  loading.hash = hash;
+  return true;
+}
+
+function faultOf({ comparisons }: OpenApplier["state"], { loader }: Loading): string | undefined {
+  const [missing] = loader?.missing ?? [];
+  if (missing !== undefined) return missingText(missing);
+  const disagreement = disagreementOf(comparisons);
+  return disagreement && disagreementText(disagreement);
 }
 
 /** False for repeats and for validators' commands, whose publications the state machine never checks. */

@@ -4,10 +4,10 @@
  *
  * In    calls by Comlink from replica-link.ts: requests of its routes, commands to encode, searches of the log
  * Out   their results, and the replica's standing whenever that changes
- * Owns  the replica: its state, its files, and its connections to the nodes; an interim replica; the checker's thread
+ * Owns  the replica: its state, its files, and its connections to the nodes; the checker's thread
  */
 
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";
 import type { Answer as Agreed, AskOptions } from "../../client/queries.ts";
@@ -26,15 +26,12 @@ import type { RowQuestion, readPublicRows } from "../deals/public-rows.ts";
 import type { Failure } from "../http/command-answers.ts";
 import { type ApiPart, describeRoutes } from "../http/openapi.ts";
 import type { Answer, RawCall, Route, ServedRoute } from "../http/route.ts";
-import { lagMs } from "../limits.ts";
 import { completeReceipt } from "./complete-receipt.ts";
 import { type ContractBody, encodeContractBodies } from "./contract-call.ts";
 import { waitForEntry } from "./fresh-reads.ts";
-import { serveInterim } from "./interim-replica.ts";
-import { missingHistory } from "./progress.ts";
 import type { Progress } from "./replica.ts";
 import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey } from "./search-log.ts";
-import { replicaRoutes, type StartedReplica, startReplica } from "./start-replica.ts";
+import { replicaRoutes, type StartedReplica, startReplica, withVolumes } from "./start-replica.ts";
 
 export type ReplicaBoot = {
   readonly port: MessagePort;
@@ -89,23 +86,17 @@ export type ReplicaService = {
 /** A replica with its routes. */
 type Opened = { readonly replica: StartedReplica; readonly routes: readonly Route[]; readonly searchLog: SearchLog };
 
-/** `by` is the replica that does the job. */
-type Running = { readonly controller: AbortController; readonly by: Opened; isMoved: boolean };
-
 /** The standing can also change without a new entry. */
 const standingMs = 100;
 
 const { port, client, gateway }: ReplicaBoot = workerData;
 const endpoint = endpointOf(port);
 const host = wrap<Host>(endpoint);
-const jobs = new Map<number, Running>();
+const jobs = new Map<number, AbortController>();
 const streams = new Map<number, AsyncIterator<string | Uint8Array>>();
 const encoding = new Map<number, Promise<Encoded>>();
-const stopping = new AbortController();
 const onNote: Host["onNote"] = (level, text) => void host.onNote(level, text);
-/** The replica that answers now: the full one, or an interim one. */
 let current: Opened | undefined;
-let closeReplicas = async (): Promise<void> => undefined;
 let sent = { progress: "", newest: -1 };
 
 function opened(): Opened {
@@ -116,48 +107,23 @@ function opened(): Opened {
 async function open(): ReturnType<ReplicaService["open"]> {
   const started = await startReplica(client, gateway, onNote);
   if (!started.ok) return started;
-  const full = started.value;
-  const own = withRoutes(full);
-  current = own;
+  const replica = started.value;
+  current = withRoutes(replica);
   setInterval(sendStanding, standingMs);
-  void full.restart.then((reason) => host.onRestart(reason));
-  const interim = serveInterim({
-    full,
-    data: gateway.data,
-    // Its notes would repeat those of the full replica.
-    start: (data) =>
-      startReplica(client, { ...gateway, data, fetchedHistory: () => full.results.last }, () => undefined),
-    serve: (replica) => serve(replica === full ? own : withRoutes(replica)),
-    onNote,
-    signal: stopping.signal,
-  });
-  closeReplicas = () => interim.then(full.close);
-  const heads = own.routes.map(({ method, path, scope }) => ({ method, path, scope }));
-  return { ok: true, value: { routes: heads, progress: full.progress(), newest: full.newest() } };
+  void replica.restart.then((reason) => host.onRestart(reason));
+  const heads = current.routes.map(({ method, path, scope }) => ({ method, path, scope }));
+  return { ok: true, value: { routes: heads, progress: replica.progress(), newest: replica.newest() } };
 }
 
-function withRoutes(replica: StartedReplica): Opened {
+function withRoutes(started: StartedReplica): Opened {
+  const replica = withVolumes(started);
   const prover: Prover = {
     query: (question, { signal: _, ...options } = {}) => host.askValidators(question, options),
     completeReceipt: (draft, options) => completeReceipt(replica, draft, options),
   };
   replica.onNews(sendStanding);
   const searchLog = logSearcher(replica, clusterIdOf(sha256, replica.state.genesis));
-  return { replica, routes: replicaRoutes(replica, prover), searchLog };
-}
-
-/** Jobs only read, so they begin again with the other replica. The streams of an interim one end, and their readers come back. */
-function serve(next: Opened): void {
-  if (stopping.signal.aborted) return;
-  current = next;
-  for (const [id, running] of jobs) {
-    if (running.by === next) continue;
-    if (!streams.has(id)) {
-      running.isMoved ||= !running.controller.signal.aborted;
-      running.controller.abort();
-    } else if (running.by.replica.progress().history !== undefined) abort(id);
-  }
-  sendStanding();
+  return { replica, routes: replicaRoutes(started, prover), searchLog };
 }
 
 function sendStanding(): void {
@@ -172,36 +138,26 @@ function sendStanding(): void {
 }
 
 async function runJob<T>(job: Job, work: (by: Opened, signal: AbortSignal) => Promise<T>): Promise<T> {
-  const running: Running = { controller: new AbortController(), by: opened(), isMoved: false };
-  const { written } = running.by.replica;
+  const controller = new AbortController();
+  const { written } = opened().replica;
   written.index = Math.max(written.index, job.written);
-  jobs.set(job.id, running);
+  jobs.set(job.id, controller);
   try {
-    const result = await work(running.by, running.controller.signal);
-    if (!running.isMoved) return result;
-  } catch (error) {
-    if (!running.isMoved) throw error;
+    return await work(opened(), controller.signal);
   } finally {
     if (!streams.has(job.id)) jobs.delete(job.id);
     // Before the result, so that no probe shows less than an answer has.
     sendStanding();
   }
-  return runJob(job, work);
 }
 
 function answer(job: Job, position: number, call: PostedCall): Promise<PostedAnswer> {
-  return runJob(job, async ({ replica, routes }, signal) => {
+  return runJob(job, async ({ routes }, signal) => {
     const route = routes[position];
     if (route === undefined) throw new Error("assert: the host knows only these routes");
     // The host has checked the caller's scope, and these routes send no command.
     const search = new URLSearchParams(call.search);
     const found = await route.handle({ ...call, search, signal, caller: nobody, onIndexes: () => undefined });
-    const missing = found.status === 410 ? missingHistory(replica.progress(), found) : undefined;
-    if (missing !== undefined) {
-      // If the full replica takes over within this time, it answers.
-      await sleep(lagMs, undefined, { signal }).catch(() => undefined);
-      return missing;
-    }
     if (isWhole(found.content)) return found;
     if (!signal.aborted) streams.set(job.id, found.content[Symbol.asyncIterator]());
     return { ...found, content: undefined };
@@ -233,9 +189,7 @@ async function encoded(id: number): Promise<Encoded> {
 
 /** Also ends the job's stream. */
 function abort(id: number): void {
-  const running = jobs.get(id);
-  if (running !== undefined) running.isMoved = false;
-  running?.controller.abort();
+  jobs.get(id)?.abort();
   void streams.get(id)?.return?.();
   jobs.delete(id);
   streams.delete(id);
@@ -266,10 +220,10 @@ const service: ReplicaService = {
     ),
   searchBeforeKey: (publicKey, commands) => searchBeforeKey(opened().replica, publicKey, commands),
   close: async () => {
-    stopping.abort();
+    const closing = current;
     current = undefined;
     for (const id of jobs.keys()) abort(id);
-    await closeReplicas();
+    await closing?.replica.close();
   },
 };
 

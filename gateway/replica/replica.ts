@@ -8,11 +8,20 @@ import { sha256 } from "../../pools/sha256.ts";
 import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
-import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
+import { type Certificate, type Digest, type LogIndex, sameBytes, type Term } from "../../wire/types.ts";
 import type { Health } from "../health.ts";
-import { aliveMs, applyMs, applyMsMax, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
+import {
+  aliveMs,
+  applyMs,
+  applyMsMax,
+  chunkBytesMax,
+  chunkEntriesMax,
+  entriesWaitingMax,
+  replayedMax,
+} from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
 import { compareWith, createForkWatch, Forked, type ForkWatch, isUncompared, rollbackOf } from "./fork-watch.ts";
+import type { Fetching } from "./history/delivery.ts";
 import { markOf, setMark } from "./history/volume-files.ts";
 import { type FilesOptions, openReplicaFiles, repairNote } from "./replica-files.ts";
 import { Diverged, type ReplicaState } from "./replica-state.ts";
@@ -32,8 +41,6 @@ export type Replica = {
   readonly onNews: (listener: () => void) => () => void;
   /** To be called by a request that waits for the next entries. */
   readonly hurry: () => void;
-  /** From now on the replica pauses this long after each slice of work, so that another one on its thread goes first; 0 ends that. */
-  readonly giveWay: (pauseMs: number) => void;
   /** For connections of other parts to the same nodes. */
   readonly asker: Asker;
   readonly probe: Probe;
@@ -57,19 +64,13 @@ export type Progress = {
   readonly isForked?: true;
   /** Present while it has compared its log with no connected validator's. */
   readonly isUncompared?: true;
-  /** Earlier entries that the gateway should have, and lacks. */
+  /** Earlier entries that the gateway should have, and that no node delivers. */
   readonly gaps?: readonly Span[];
-  /** Present for an interim replica (interim-replica.ts): it has the entries from `first` on, and the full one those up to `fetched`. */
-  readonly history?: { readonly first: LogIndex; readonly fetched: LogIndex };
-};
-
-export type InterimOption = {
-  /** Makes this an interim replica; returns the last entry of the full one. */
-  readonly fetchedHistory?: () => LogIndex;
+  /** Present while earlier entries are fetched from the nodes. */
+  readonly history?: Fetching;
 };
 
 export type ReplicaOptions = Omit<HostOptions, "onTransferEnded"> &
-  InterimOption &
   FilesOptions & {
     /** The source of entries. Default: the nodes. */
     readonly follow?: typeof followLog;
@@ -103,18 +104,25 @@ type Own = Pick<Replica, "results" | "state"> & {
   readyAt: number | undefined;
   /** The last missed checkpoint for which a transfer has ended. */
   fetchedUpTo: number;
-  /** True for an interim replica until it stores its first entry. */
-  maySkip: boolean;
+  isMissedWanted: boolean;
+  /** True once a node has continued the stored entries, which rules out a fork. */
+  isContinued: boolean;
+  /** True once a snapshot transfer has ended, with or without a snapshot. */
+  hasTriedSnapshot: boolean;
   isWorking: boolean;
-  pauseMs: number;
   isClosed: boolean;
   failure: string | undefined;
 };
 
+/** An application gives another result than before the restart, for example since its machine was corrected. */
+class Outdated extends Diverged {}
+
 /** Entries that are applied between two checks of the gathered chunk's size. */
 const pieceEntriesMax = 16;
-/** An interim replica begins to store entries when it is this near the end of the log. */
-const recentEntries = 256;
+/** A volume's replica pauses after each slice of work, so that the main one goes first. */
+const volumePauseMs = 1;
+/** How often the replica looks whether the next version of the application is loaded. */
+const loadingMs = 50;
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
 export function openReplica(options: ReplicaOptions): Replica {
@@ -125,7 +133,7 @@ export function openReplica(options: ReplicaOptions): Replica {
     own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster);
   const probe: Probe = async (node, from) => own.follower?.probe(node, from);
   // Only the gateway's main replica watches for forks.
-  const isMain = options.volume === undefined && options.fetchedHistory === undefined;
+  const isMain = options.volume === undefined;
   const isOver = (): boolean => own.isClosed || own.failure !== undefined || !isMain;
   const warn = (text: string): void => options.onNote("warn", text);
   const own: Own = {
@@ -138,12 +146,13 @@ export function openReplica(options: ReplicaOptions): Replica {
     follower: undefined,
     waiting: [],
     gathered: undefined,
-    maySkip: options.fetchedHistory !== undefined,
+    isContinued: false,
+    hasTriedSnapshot: false,
     isWorking: false,
-    pauseMs: 0,
     restart: Promise.withResolvers(),
     readyAt: undefined,
     fetchedUpTo: 0,
+    isMissedWanted: false,
     isClosed: false,
     failure: undefined,
   };
@@ -165,9 +174,6 @@ export function openReplica(options: ReplicaOptions): Replica {
     hurry: () => {
       if (!own.isClosed && own.failure === undefined) own.follower?.hurry();
     },
-    giveWay: (pauseMs) => {
-      own.pauseMs = pauseMs;
-    },
     asker: options,
     close: async () => {
       own.isClosed = true;
@@ -184,11 +190,9 @@ function progressOf(own: Own): Progress {
   const applied = own.state.appliedIndex();
   const fork = own.failure === undefined ? rollbackOf(own.forks) : own.fork;
   const failure = own.failure ?? fork;
-  const { fetchedHistory } = own.options;
   const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
   own.readyAt ??= knownIndex;
-  const isSkipping = own.maySkip && own.waiting.length > 0;
-  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined && !isSkipping;
+  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
   return {
     applied,
     committed: knownIndex as LogIndex | undefined,
@@ -198,7 +202,6 @@ function progressOf(own: Own): Progress {
     failure,
     ...(fork !== undefined && { isForked: true }),
     ...(isUncompared(own.forks) && { isUncompared: true }),
-    ...(fetchedHistory && { history: { first: own.results.first, fetched: fetchedHistory() } }),
   };
 }
 
@@ -209,8 +212,10 @@ function ring({ listeners }: Own): void {
 function wake(own: Own): void {
   if (own.isWorking) return;
   own.isWorking = true;
-  if (own.pauseMs === 0) setImmediate(work, own, performance.now());
-  else setTimeout(() => work(own, performance.now()), own.pauseMs);
+  const usualMs = own.options.volume === undefined ? 0 : volumePauseMs;
+  const pauseMs = own.state.isLoading() ? loadingMs : usualMs;
+  if (pauseMs === 0) setImmediate(work, own, performance.now());
+  else setTimeout(() => work(own, performance.now()), pauseMs);
 }
 
 /** Applies what waits for a few milliseconds, then lets other work have its turn. */
@@ -223,7 +228,7 @@ function work(own: Own, wokenAt: number): void {
     const until = now + Math.max(now - wokenAt, applyMs);
     const lastUsedMs = usedMs() + applyMsMax;
     do applyNext(own, Math.min(until, performance.now() + applyMs));
-    while (own.waiting.length > 0 && performance.now() < until && usedMs() < lastUsedMs);
+    while (own.waiting.length > 0 && !own.state.isLoading() && performance.now() < until && usedMs() < lastUsedMs);
     if (own.waiting.length === 0 && own.follower !== undefined) own.state.idle();
   } catch (error) {
     fail(own, error);
@@ -249,6 +254,9 @@ function fail(own: Own, error: unknown): void {
     own.fork = own.failure;
     own.options.onNote("warn", own.fork);
     setMark(own.options.folder, "forked", own.fork);
+  } else if (error instanceof Outdated) {
+    own.options.onNote("warn", own.failure);
+    own.restart.resolve("a new copy of the log");
   } else if (error instanceof Damaged) {
     own.options.onNote("warn", `${own.failure}; ${repairNote}`);
     own.restart.resolve("the intact part of its results");
@@ -269,7 +277,7 @@ function applyNext(own: Own, until: number): void {
   }
   const { segment } = next;
   if (next.outcomes !== undefined) {
-    if (!skip(own, segment)) gather(own, segment, next.outcomes, next.certificate);
+    gather(own, segment, next.outcomes, next.certificate);
     return;
   }
   const limit = Math.min(lastOf(segment), segment.first + pieceEntriesMax - 1) as LogIndex;
@@ -278,6 +286,7 @@ function applyNext(own: Own, until: number): void {
     own.waiting.unshift(next);
     return;
   }
+  if (next.isStored && next.renewed === undefined) compareWithStored(own, segment.first, outcomes);
   const end = (segment.first + outcomes.length - 1) as LogIndex;
   const piece = sliceSegment(segment, segment.first, end);
   const isLast = end === lastOf(segment);
@@ -295,6 +304,17 @@ function applyNext(own: Own, until: number): void {
       isStored: false,
       outcomes,
     });
+}
+
+/** Validators' reports are compared only with the new outcomes, so the stored ones would be served unchecked. The entries are of one chunk. */
+function compareWithStored(own: Own, first: LogIndex, outcomes: readonly (Uint8Array | undefined)[]): void {
+  const { genesis, volume } = own.options;
+  const chunk = genesis.application !== undefined && volume === undefined ? own.results.chunkAt(first) : undefined;
+  if (chunk === undefined) return;
+  const none = new Uint8Array();
+  const stored = chunk.outcomes.slice(first - chunk.first);
+  const row = outcomes.findIndex((outcome, i) => !sameBytes(outcome ?? none, stored[i] ?? none));
+  if (row >= 0) throw new Outdated(`the application now gives entry ${first + row} another result than the stored one`);
 }
 
 /** Entries that an earlier process stored after the last checkpoint. */
@@ -328,6 +348,7 @@ function follow(own: Own): LogFollower {
     }),
     onConfigured: results.addConfiguration,
     onCommitted: (segments, certificate) => {
+      own.isContinued = true;
       for (const segment of segments) {
         own.waiting.push({
           segment,
@@ -354,38 +375,27 @@ function hasRoom(own: Own): boolean {
 
 function needOf(own: Own): Need | undefined {
   if (lacksState(own)) return { why: "lost", index: originIndexOf(own.state.genesis) };
+  if (startsFarBehind(own)) return { why: "far", index: (own.results.last + replayedMax) as LogIndex };
   const index = own.state.missedCheckpoint();
   // Nodes keep only their last snapshots.
-  return !progressOf(own).isBehind && index > own.fetchedUpTo ? { why: "missed", index } : undefined;
+  own.isMissedWanted = !progressOf(own).isBehind && index > own.fetchedUpTo;
+  return own.isMissedWanted ? { why: "missed", index } : undefined;
+}
+
+/** Such a gateway serves sooner from a snapshot. That leaves a gap, which keep-history.ts fills. */
+function startsFarBehind(own: Own): boolean {
+  const { last } = own.results;
+  const mayAsk = !own.hasTriedSnapshot && (last === 0 || own.isContinued);
+  return mayAsk && (own.readyAt ?? progressOf(own).committed ?? 0) - last > replayedMax;
 }
 
 function onTransferEnded(own: Own, installed: Install | undefined): void {
-  own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
+  own.hasTriedSnapshot = true;
+  if (installed !== undefined || own.isMissedWanted)
+    own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
   if (installed?.why === "missed") own.state.alignWith(installed.manifest);
+  else if (installed?.why === "far") own.restart.resolve("the nodes' latest snapshot");
   else if (installed !== undefined) own.restart.resolve("the state of the nodes, which no longer have the whole log");
-}
-
-/**
- * True if these entries, which were just applied, are not stored. Storing takes twice as long as applying, so an interim replica begins with
- * it only near the end of the log, and serves the state that much sooner.
- */
-function skip(own: Own, piece: Segment): boolean {
-  if (!own.maySkip) return false;
-  const { results, state } = own;
-  const index = lastOf(piece);
-  // Before the validators have said where the log ends, only the entries that wait are known.
-  const end = own.readyAt ?? own.follower?.standing().knownIndex ?? lastOf(own.waiting.at(-1)?.segment ?? piece);
-  if (end - index > recentEntries) return true;
-  own.maySkip = false;
-  if (piece.first === results.last + 1) return false;
-  const configurations: InForce[] = [];
-  for (let one = results.configurationAfter(Number.MAX_SAFE_INTEGER as LogIndex); one !== undefined; ) {
-    configurations.push(one);
-    one = results.configurationAfter((one.origin.index - 1) as LogIndex);
-  }
-  results.begin({ index, hash: digestAt(piece.hashes, piece.entries.count - 1).slice() as Digest, configurations });
-  state.keepTreeEdge();
-  return true;
 }
 
 /** Adds applied entries to those that are stored next. */

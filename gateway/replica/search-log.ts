@@ -77,10 +77,13 @@ async function searchBackwards(
   client: ClientId,
   searches: readonly Search[],
 ): Promise<boolean> {
+  await waitForReplica(replica, () => replica.progress().history === undefined, atLeastMs);
   const open = Map.groupBy(searches, ({ request }): number => request);
   const tooEarly = Math.min(...open.keys()) - requestWindowWidth;
   for await (const { first, commands, outcomes } of inSlices(chunksBackwards(replica))) {
     for (const [row, command] of [...commands.entries()].reverse()) {
+      // The entries before a recovery are another cluster's.
+      if (first + row <= originIndexOf(replica.state.genesis)) return true;
       const outcome = outcomes[row];
       if (!reader.read(command, 0, command.length)) return false;
       if (outcome === undefined || reader.client !== client) continue;

@@ -2,7 +2,8 @@
 
 import type { Prover } from "../../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../../config/client-config.ts";
-import { loadBoundApplication } from "../../config/files/application-file.ts";
+import { loadBoundApplication, loadVersion, MissingApplication } from "../../config/files/application-file.ts";
+import { addedVersions, missingText, versionPath } from "../../config/files/application-versions.ts";
 import { because } from "../../config/files/because.ts";
 import { nextKeySigner } from "../../config/files/next-key.ts";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
@@ -17,18 +18,21 @@ import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import { unlessOff } from "../contracts-off.ts";
 import { healthOf } from "../health.ts";
 import type { Route } from "../http/route.ts";
+import { atLeastMs, lagMs } from "../limits.ts";
 import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
 import { booksRoutes } from "./books/books-routes.ts";
 import { keptTimeOf } from "./books/earlier-postings.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
 import { createEntryWriter, type EntryWriter } from "./entry-text.ts";
-import type { Freshness } from "./fresh-reads.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import { createDelivery, type Delivery } from "./history/delivery.ts";
 import { gapsText } from "./history/gaps-text.ts";
 import { closeHistory, findVolumes, type History, openHistory, volumesWith } from "./history/history.ts";
 import { joinedResults, Missing } from "./history/joined-results.ts";
-import { gapsOf, keepHistory } from "./history/keep-history.ts";
-import { type InterimOption, openReplica, type Replica, type ReplicaOptions } from "./replica.ts";
+import { keepHistory, progressOfGaps } from "./history/keep-history.ts";
+import { stillFetching } from "./progress.ts";
+import { openReplica, type Replica, type ReplicaOptions } from "./replica.ts";
 import type { Results } from "./results.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
 import { logRoutes } from "./routes/log-routes.ts";
@@ -42,6 +46,7 @@ export type StartedReplica = Replica &
     readonly checker: Checker;
     readonly books: BooksIndex;
     readonly history: History;
+    readonly delivery: Delivery;
     /** It has no nodes to ask. */
     readonly isOffline: boolean;
   };
@@ -52,11 +57,10 @@ export async function startReplica(
   {
     data: folder,
     keepEntries = 0,
-    fetchedHistory,
     application,
-  }: Pick<GatewayConfig["gateway"], "data" | "keepEntries" | "application"> & InterimOption,
+  }: Pick<GatewayConfig["gateway"], "data" | "keepEntries" | "application">,
   onNote: (level: "info" | "warn", text: string) => void,
-): Promise<Checked<StartedReplica>> {
+): Promise<Checked<StartedReplica> & { readonly lacksVersion?: true }> {
   const identity = readClientIdentity(config);
   if (!identity.ok) return identity;
   const tls = config.tls === undefined ? undefined : readTls(config.tls);
@@ -64,6 +68,8 @@ export async function startReplica(
   const { genesis, secretSeed } = identity.value;
   const loaded = await loadBoundApplication(genesis, application, "[gateway] application");
   if (!loaded.ok) return loaded;
+  // The checkpoint and the volumes may begin under any version.
+  for (const file of addedVersions(application)) await loadVersion(file);
   const engine = await loadEngine("openssl");
   try {
     const asker = {
@@ -75,9 +81,15 @@ export async function startReplica(
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
-    const options = { ...asker, folder, onNote, ...(fetchedHistory && { fetchedHistory }) };
+    const options = { ...asker, folder, application, onNote };
     return { ok: true, value: startReplicaWith(options, keepEntries) };
   } catch (error) {
+    if (error instanceof MissingApplication && application !== undefined)
+      return {
+        ok: false,
+        reason: `the checkpoint needs ${versionPath(application, error.hash)}: ${missingText(error.hash)}`,
+        lacksVersion: true,
+      };
     return { ok: false, reason: because(error) };
   }
 }
@@ -93,9 +105,10 @@ export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): Star
   const cluster = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
   const books = openBooksIndex({ replica, history, cluster, warn });
   const stopping = new AbortController();
-  const keeping = { history, replica, books, keepEntries, onNote, signal: stopping.signal };
+  const delivery = createDelivery(performance.now());
+  const keeping = { history, delivery, replica, books, keepEntries, onNote, signal: stopping.signal };
   const isOffline = options.follow !== undefined;
-  const kept = isOffline || options.fetchedHistory !== undefined ? undefined : keepHistory(keeping);
+  const kept = isOffline ? undefined : keepHistory(keeping);
   const close = async (): Promise<void> => {
     stopping.abort();
     closeBooksIndex(books);
@@ -103,11 +116,13 @@ export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): Star
     closeHistory(history);
   };
   const progress: Replica["progress"] = () => {
-    const gaps = kept === undefined ? [] : gapsOf(keeping);
-    const health = [healthOf("books", books.failure, "degraded"), healthOf("history", gapsText(gaps), "degraded")];
-    return { ...replica.progress(), gaps, health };
+    const past = isOffline ? { gaps: [] } : progressOfGaps(keeping);
+    const health = [healthOf("books", books.failure, "degraded"), healthOf("history", gapsText(past.gaps), "degraded")];
+    const fault = replica.state.fault();
+    if (fault !== undefined) health.push(healthOf("state", fault));
+    return { ...replica.progress(), ...past, health };
   };
-  return { ...replica, progress, changes, checker, books, history, isOffline, written: { index: 0 }, close };
+  return { ...replica, progress, changes, checker, books, history, delivery, isOffline, written: { index: 0 }, close };
 }
 
 /** Reads each entry with the id and the members of its own cluster. */
@@ -135,13 +150,21 @@ function entryWriterOf({ results, history, state }: StartedReplica): EntryWriter
   };
 }
 
-function refusingGaps(route: Route, history: History): Route {
+function refusingGaps(route: Route, replica: StartedReplica): Route {
+  const { history, delivery, progress } = replica;
   const handle: Route["handle"] = async (call) => {
     const { volumes } = history;
+    const wasFetching = progress().history !== undefined;
     const answer = await route
       .handle(call)
       .catch((error) => (error instanceof Missing ? error.answer : Promise.reject(error)));
     if (answer.status !== 410) return answer;
+    if (wasFetching || progress().history !== undefined) {
+      const isOver = (): boolean => progress().history === undefined;
+      await waitForReplica(replica, () => isOver() || delivery.refused !== undefined, atLeastMs, call.signal);
+      await waitForReplica(replica, isOver, lagMs, call.signal);
+      return stillFetching(progress()) ?? handle(call);
+    }
     // An import may have ended a moment ago.
     findVolumes(history);
     return history.volumes === volumes ? answer : handle(call);
@@ -149,18 +172,25 @@ function refusingGaps(route: Route, history: History): Route {
   return { ...route, handle };
 }
 
+/** The replica, with results that include the entries of its volumes. */
+export function withVolumes(started: StartedReplica): StartedReplica {
+  return { ...started, results: joinedResults(started.history, (index) => keptTimeOf(started.books, index)) };
+}
+
 /** All routes that read from the replica and its volumes. */
 export function replicaRoutes(started: StartedReplica, prover: Prover): readonly Route[] {
-  const replica = { ...started, results: joinedResults(started.history, (index) => keptTimeOf(started.books, index)) };
+  const replica = withVolumes(started);
   const { machine, genesis } = replica.state;
   const { contracts } = machine;
   const entries = entryWriterOf(replica);
+  // Their 410 is about earlier states, which no fetched entry brings back.
+  const tables = tableRoutes(replica);
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts, newest: replica.newest }),
     ...receiptRoutes(replica),
-    ...tableRoutes(replica),
+    ...tables,
     ...booksRoutes(replica),
     ...changesRoutes(replica),
     ...stateRoutes(replica, prover),
-  ].map((route) => unlessOff(refusingGaps(route, replica.history), genesis));
+  ].map((route) => unlessOff(tables.includes(route) ? route : refusingGaps(route, replica), genesis));
 }

@@ -92,11 +92,14 @@ const modulesInPlace = ({ root, outdir, placeOf, edit }: Bundling): Plugin => ({
     }),
 });
 
+/** A user's bundler may turn the library into CommonJS, where `import.meta` is empty. */
+const bundleUrl = 'import.meta.url ?? process.getBuiltinModule("url").pathToFileURL(__filename)';
+
 /** `place` is relative to the bundles, so that an installation can be moved. */
 function inPlace(source: string, place: string): string {
   const pathTo = (to: string) => `process.getBuiltinModule("path").join(bundlesFolder, ${JSON.stringify(to)})`;
   return source.replaceAll(/\bimport\.meta\.(url|filename|dirname|main)\b|\b__dirname\b/g, (_, field) => {
-    if (field === "url") return `new URL(${JSON.stringify(place)}, import.meta.url).href`;
+    if (field === "url") return `new URL(${JSON.stringify(place)}, ${bundleUrl}).href`;
     if (field === "main") return `(process.argv[1] === ${pathTo(place)})`;
     return pathTo(field === "filename" ? place : dirname(place));
   });

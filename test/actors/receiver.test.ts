@@ -196,7 +196,7 @@ test("the room of a whole message is returned if its envelope is forged", (t) =>
   t.is(bench.state.lanes.commands.room.free, 1);
   bench.answerAll();
   t.is(bench.state.lanes.commands.room.free, 3);
-  t.deepEqual(told(bench), []);
+  t.deepEqual(told(bench), ["greeted"]);
 });
 
 test("only the invalid commands of a batch are refused", (t) => {

@@ -2,6 +2,7 @@
 
 import test from "ava";
 import { addOwnHash, createCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { createComparisons } from "../../actors/applier/disagreement.ts";
 import { createResultsKept } from "../../actors/applier/results-kept.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
@@ -26,7 +27,7 @@ test("numbers go on from the last one in the log, also with a clock that is a ye
   const said: number[] = [];
   const statements = createStatements({
     self,
-    applier: { ...idle, checkpoints, clients: new Map([[clientIdOf(self), client]]) },
+    applier: { comparisons: createComparisons(), ...idle, checkpoints, clients: new Map([[clientIdOf(self), client]]) },
     machine: {
       configuration: () => configurationOf(genesis),
       clockShown: () => log.clockShown,

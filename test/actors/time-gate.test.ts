@@ -2,6 +2,7 @@
 
 import test from "ava";
 import { createCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { createComparisons } from "../../actors/applier/disagreement.ts";
 import { addLeaf, createRecentTree } from "../../actors/applier/recent-tree.ts";
 import { createStatements, tickStatements, timeAgeMsMax } from "../../actors/receiver/statements.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
@@ -65,6 +66,7 @@ test("if no module reads the time, only the publication of one waits", (t) => {
 function validator() {
   const tree = createRecentTree(1);
   const applier = {
+    comparisons: createComparisons(),
     checkpoints: createCheckpoints(100),
     clients: new Map(),
     tree,

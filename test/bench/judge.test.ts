@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { rowsOf } from "../../bench/cores.ts";
+import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/check/judge.ts";
+import { ratioGroups } from "../../bench/check/ratios/groups.ts";
+import { rowsOf } from "../../bench/cores/figures.ts";
 import { coreCounts } from "../../bench/harness/cpu-mask.ts";
 import { listIn } from "../../bench/harness/flags.ts";
-import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/harness/judge.ts";
-import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 
 const spread = (name: string, median: number): Ratio => ({ name, median, min: median, max: median });
 const bounds = { a: { min: 2, why: "a must be fast" }, b: { max: 4, why: "b must be small" } };

@@ -1,8 +1,7 @@
 import test from "ava";
-import { tallyOf } from "../../bench/harness/generator.ts";
+import { isSaturated, tallyOf } from "../../bench/harness/generator.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
 import { dueAt, dueCount, type OpenLoop } from "../../bench/harness/open-loop.ts";
-import { isSaturated } from "../../bench/latency.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
 import fc from "../properties.ts";
 

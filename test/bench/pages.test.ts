@@ -81,6 +81,7 @@ test("pages show no table of zeros and no range of one run, and leave out what a
   const rows = [row, { ...row, run: 2, value: 2 }];
   writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
   t.regex(writeBlock("hosts", "elections", folder), /^\| slow \| 1\.00 \(0 to 2\.00\) \|$/m);
+  t.regex(writeBlock("hosts", "elections", folder), /including its warm-up/);
   t.regex(writeBlock("hosts", "medians", folder), /\| 0 to 2\.00 \|$/);
   t.regex(writeBlock("hosts", "rate + setup", folder), /^Measured .*Incomplete: interrupted/);
 });
@@ -120,8 +121,8 @@ test("blocks are written again, the text around them stays, and a second time ch
 
 test("blocks of any run: its setup, its medians, and one metric by x and series", (t) => {
   t.regex(writeBlock("flood", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
-  t.regex(writeBlock("flood", "medians"), /^\| throughput \| [\d,]+ commands\/s \|/m);
-  t.regex(writeBlock("recovery", "medians"), /^\| longest silence \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
+  t.regex(writeBlock("flood", "medians"), /^\| throughput(, open=256)? \| [\d,]+ commands\/s \|/m);
+  t.regex(writeBlock("recovery", "medians"), /^\| longest silence(, kill)? \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
   const table = writeBlock("throughput", "throughput").split("\n");
   t.is(table[2], "| nodes | client batching (batch test) | leader batching (many test) |");
   const { summary } = published("throughput");

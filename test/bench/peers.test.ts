@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import test from "ava";
-import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/harness/etcd-calls.ts";
 import { keepOpen } from "../../bench/harness/keep-open.ts";
+import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/peers/etcd-calls.ts";
 import { nextPut } from "../../bench/peers.ts";
 import { floodCommand } from "../../client/flood.ts";
 

@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
+import { pictures as coresPictures } from "../../bench/cores/figures.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { drawAll } from "../../bench/harness/session.ts";
 import { microBenchmark } from "../../bench/micro.ts";
 import { jointPicture, labelsOf } from "../../bench/plot.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
 import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
+import { drawAll } from "../../bench/report/save-run.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { throughputBenchmark } from "../../bench/throughput.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -40,6 +41,36 @@ test("a picture has its labels, a mark for each median, a bar for each spread, a
   t.true(Math.abs(png.readUInt32BE(16) - 2 * width) <= 2 && Math.abs(png.readUInt32BE(20) - 2 * height) <= 2);
 });
 
+test("the original Juno is drawn only next to its own load", (t) => {
+  const same = { series: "leader batching (many test)", xName: "nodes", run: 1, unit: "commands/s", value: 900 };
+  const rows = [4, 8].flatMap((x) => ["throughput", "estimated ceiling"].map((metric) => ({ ...same, x, metric })));
+  const specOf = (changes: object): string =>
+    JSON.stringify(
+      throughputBenchmark.pictures(
+        sampleRun("throughput", { rows, settings: { workload: "demo", keys: 1, ...changes } }),
+      ),
+    );
+  t.regex(specOf({}), /MacBook Pro.*"original Juno, client batching","x":8,"y":3698/);
+  for (const changes of [{ workload: "money" }, { keys: 256 }, { delay: 20 }]) t.notRegex(specOf(changes), /original/);
+});
+
+test("a cluster's speed-up is drawn apart from that of a node", (t) => {
+  const drawn = coresPictures(mustHave(readRun(join(publishedFolder, "cores.json"))));
+  const withCluster = drawn.filter(({ spec }) => JSON.stringify(spec).includes("4 nodes, leader batching"));
+  t.deepEqual(
+    withCluster.map(({ name }) => name),
+    ["cores-cluster"],
+  );
+});
+
+test("an axis names the measured values without rounding them", async (t) => {
+  const same = { series: "", xName: "nodes", run: 1, metric: "throughput", unit: "commands/s", value: 900 };
+  const rows = [4, 12, 32].map((x) => ({ ...same, x }));
+  const [drawn] = throughputBenchmark.pictures(sampleRun("throughput", { rows }));
+  if (drawn === undefined) throw new Error("no picture");
+  t.regex(await renderSvg(drawn.spec), />4<.*>12<.*>32</);
+});
+
 test("points on the frame's edge are whole", async (t) => {
   const [drawn] = throughputBenchmark.pictures(sampleRun("throughput"));
   if (drawn === undefined) throw new Error("no picture");
@@ -61,7 +92,7 @@ test("plot draws saved runs in one picture, labelled by what differs", async (t)
     const { stdout, stderr } = await runJunoHere(["bench", "plot", saved, join(folder, name), "--out", folder]);
     t.is(stdout, `Picture: ${join(folder, "plot.png")}\n`, stderr);
     const svg = readFileSync(join(folder, "plot.svg"), "utf8");
-    t.true(svg.includes(">default<") && svg.includes(">a=&lt;b&gt;<"), name);
+    t.true(/>default[<,]/.test(svg) && />a=&lt;b&gt;[<,]/.test(svg), name);
     t.deepEqual(labelsOf([run, run]), ["run 1", "run 2"]);
   }
   for (const name of ["flood", "latency", "recovery"]) {
@@ -73,6 +104,18 @@ test("plot draws saved runs in one picture, labelled by what differs", async (t)
   }
   const mixed = await runJunoHere(["bench", "plot", join(folder, "flood"), join(folder, "latency")]);
   t.regex(mixed.stderr, /name runs of one benchmark/);
+});
+
+test("runs that differ only in their source code get the names of their folders", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folders = [join(folder, "before"), join(folder, "after")];
+  for (const path of folders) writeRunFile(path, mustHave(readRun(join(publishedFolder, "flood.json"))));
+  for (const paths of [folders, folders.map((path) => join(path, "flood.json"))]) {
+    t.like(await runJunoHere(["bench", "plot", ...paths, "--out", folder]), { code: 0 });
+    const svg = readFileSync(join(folder, "plot.svg"), "utf8");
+    t.true(/>before[<,]/.test(svg) && />after[<,]/.test(svg));
+  }
 });
 
 test("runs that differ in many facts get numbers, which the subtitle explains", async (t) => {
@@ -105,7 +148,7 @@ test("dots on a logarithmic axis, guides, and panels without points are drawn", 
   t.true((await renderSvg(gap.spec)).includes("ms from the kill of the leader"));
 });
 
-test("a run with errors is not drawn, and pictures of an earlier run are removed", async (t) => {
+test("a run with errors is drawn, and marked", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, "good"));
@@ -115,8 +158,10 @@ test("a run with errors is not drawn, and pictures of an earlier run are removed
   const spec = JSON.parse(readFileSync(join(folder, "good", "throughput.vl.json"), "utf8"));
   t.is(spec.$schema, "https://vega.github.io/schema/vega-lite/v6.json");
 
-  writeFileSync(join(folder, "throughput.svg"), "of an earlier run");
   const bad = sampleRun("throughput", { rows: sampleRows, errors: ["3 of 5000 commands were refused"] });
-  t.deepEqual(await drawAll(folder, throughputBenchmark.pictures, bad), []);
-  t.deepEqual(readdirSync(folder), ["good"]);
+  await drawAll(folder, throughputBenchmark.pictures, bad);
+  t.regex(
+    readFileSync(join(folder, "throughput.svg"), "utf8"),
+    /size\? \(incomplete\).*Incomplete: 3 of 5000 .*Whiskers span/,
+  );
 });

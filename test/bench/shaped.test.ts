@@ -4,13 +4,10 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
-import { makeNetworkNamespace } from "../../bench/harness/network-namespace.ts";
-import { startSlowLink } from "../../bench/harness/slow-link.ts";
-import { threadNames } from "../../bench/scaling/model.ts";
-import { runShapedProcess } from "../../bench/scaling/shaped-process.ts";
-import type { ShapedJob } from "../../bench/scaling/shaped-run.ts";
+import { makeNetworkNamespace } from "../../bench/links/network-namespace.ts";
+import { startSlowLink } from "../../bench/links/slow-link.ts";
 
-const module_ = new URL("../../bench/harness/network-namespace.ts", import.meta.url).href;
+const module_ = new URL("../../bench/links/network-namespace.ts", import.meta.url).href;
 
 /** Sends half a megabyte over its loopback; prints the counted bytes and the milliseconds. */
 const program = `
@@ -50,40 +47,6 @@ test("a namespace limits traffic to its rate and counts it, or gives a reason wh
   remove();
   const left = spawnSync("ip", ["netns", "list"], { encoding: "utf8" }).stdout;
   t.false(left.includes(name));
-});
-
-/** Processor time by thread comes from Linux. */
-const onLinux = process.platform === "linux" ? test : test.skip;
-
-const job: Omit<ShapedJob, "ownNetwork"> = {
-  nodes: 1,
-  engine: "simd",
-  layout: "spread",
-  waves: [{ size: 5, count: 3 }],
-  rounds: 2,
-  flood: 100,
-  alone: 3,
-};
-
-onLinux(
-  "a cluster is measured in its own process: batches of the given sizes, and the time of each thread",
-  async (t) => {
-    const { samples, flood, aloneP50Ms } = await runShapedProcess(job, undefined, new AbortController().signal);
-    t.is(samples.length, 2);
-    for (const { nodes, leads, commands, batches, us } of samples) {
-      t.deepEqual({ nodes, leads, commands, batches }, { nodes: 1, leads: true, commands: 15, batches: 3 });
-      t.deepEqual(Object.keys(us).sort(), [...threadNames].sort());
-      t.true(us.applier > 0 && us.log > 0 && us.sender > 0, JSON.stringify(us));
-    }
-    t.true(flood !== undefined && flood.batches >= 1 && flood.commandsPerSecond > 0 && flood.leaderUs > 0);
-    t.is(flood?.wireBytes, undefined);
-    t.true((aloneP50Ms ?? 0) > 0);
-  },
-);
-
-onLinux("an impossible job is refused with a reason", async (t) => {
-  const wrong = { ...job, nodes: 33 };
-  await t.throwsAsync(runShapedProcess(wrong, undefined, new AbortController().signal), { message: /^nodes: must be/ });
 });
 
 /** A server that hands its connections to the test, and closes after it. */

@@ -1,15 +1,15 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
-import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores.ts";
+import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
 import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
+import { byThread } from "../../bench/harness/thread-times.ts";
 import { demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { summarize } from "../../bench/report/series.ts";
-import { byThread } from "../../bench/scaling/model.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
   const env = { JUNO_CONSENSUS_BATCH_COMMANDS_MAX: "5" };
@@ -38,7 +38,7 @@ test("variants are all combinations, named by what differs", (t) => {
 });
 
 test("a flood lasts for its time, and counts the answers that it waits for", async (t) => {
-  t.deepEqual(extentsOf({ quick: false }).settings, { seconds: 10, warmUpSeconds: 10 });
+  t.deepEqual(extentsOf({ quick: false }).settings, { seconds: 10, warmUpSecondsMax: 120 });
   let sent = 0;
   const send = (count: number): Promise<void> => {
     sent += count;

@@ -131,7 +131,7 @@ const doubtful: Readonly<
   "sides under any title": [
     `${payments},Kz\n1,@,A,Bank,30,S\n2,@,B,Bank,2,H`,
     {},
-    /^line 2, column 6 .* --column side=6/,
+    /^line 3, column 6 .* --column side=6/,
     { column: [{ side: "6" }] },
     28,
   ],

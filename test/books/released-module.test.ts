@@ -5,8 +5,15 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "ava";
+import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { chunkEntriesMax } from "../../gateway/limits.ts";
+import { openResults } from "../../gateway/replica/results.ts";
 import { openLedger, postingCall } from "../../sdk/index.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { eventually } from "../e2e/cluster-processes.ts";
 import { posting } from "./read-sheet.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
@@ -74,11 +81,15 @@ test.serial("import, post and reverse work without the routes that a gateway of 
 });
 
 test.serial("after the admins' upgrade, old postings stay, and a debt needs both sides", async (t) => {
+  const check = () => juno("contract", "publish", "std/books", "--check");
+  t.regex(await check(), /can follow version/);
   await juno("rules", "5");
+  t.regex(await check(), /can follow version/);
   const key = JSON.parse(readFileSync(at("genesis.json"), "utf8")).admins[0].publicKey;
   await juno("contract", "publish", "std/books", "--keys", key, "--until", "5000000", "--out", at("books.json"));
   await juno("contract", "sign", at("books.json"), "--key", at("admin0/key.pem"));
   await juno("contract", "submit", at("books.json"));
+  t.regex(await check(), /published already/);
   await must("open", "trade", "--currency", "EUR", "--client", "1");
   const { book } = await reader.balances("trade");
   t.is(book.keeper, client.principal());
@@ -92,4 +103,20 @@ test.serial("after the admins' upgrade, old postings stay, and a debt needs both
     await must("statement", "trade", "South", "-o", "csv", "--signers"),
     /,5\.00,client0\n.*,0\.00,"client0, client2"\n/,
   );
+});
+
+test.serial("the first book of a name is also found in a volume", async (t) => {
+  const { index: opened } = await client.send("ObserveAccounts");
+  const checkpoint = await eventually("a checkpoint of the gateway", async () => {
+    await client.sendAll(Array(100).fill("ObserveAccounts"));
+    return keptCheckpoints(at("gateway")).find((index) => index > opened + chunkEntriesMax);
+  });
+  await running.restart(() => {
+    const results = openResults(at("gateway/results.sqlite"), accepted(readGenesisFile(at("genesis.json"))).clusterId);
+    while (results.prune(checkpoint as LogIndex));
+    t.true(results.first > opened);
+    results.close();
+  });
+  await eventually("the gap to close", async () => running.notes.find((note) => /entries are fetched/.test(note)));
+  for (const name of ["of0", "of2"]) t.is((await openLedger(url()).books.balances(name)).book.code, "EUR");
 });

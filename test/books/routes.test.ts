@@ -18,7 +18,7 @@ import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { startBooks } from "./running-books.ts";
 
-const { at, client, url, restart, notes } = await startBooks();
+const { at, client, url, restart, notes, pruneNode } = await startBooks();
 const books = () => openLedger(url()).books;
 const get = (path: string) => fetch(`${url()}/v1/books/${path}`);
 const json = async (path: string) => JSON.parse(await (await get(path)).text());
@@ -292,7 +292,9 @@ test.serial("a gateway without the log's beginning refuses the periods that need
     await client.sendAll(Array.from({ length: 100 }, () => "ObserveAccounts"));
     return keptCheckpoints(at("gateway")).find((index) => index > atLeast + chunkEntriesMax);
   });
+  await pruneNode();
   await post("trade", [transfer("late", "1971-01-05", "3.00"), transfer("backdated", "1970-01-05", "4.00")]);
+  await books().list({ atLeast });
   await restart(() => {
     removeBooksFile(at("gateway/books.sqlite"));
     const results = openResults(at("gateway/results.sqlite"), accepted(readGenesisFile(at("genesis.json"))).clusterId);

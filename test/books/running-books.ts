@@ -1,11 +1,13 @@
 /** A real node with a gateway, which all tests of a file share. Client 0 keeps the books, and client 1 is the gateway's. */
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { connect, type Ledger } from "../../client/index.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
+import { openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 
 export type RunningBooks = {
   readonly dir: string;
@@ -15,6 +17,8 @@ export type RunningBooks = {
   readonly notes: readonly string[];
   readonly url: () => string;
   readonly restart: (meanwhile: () => void) => Promise<void>;
+  /** Makes the node delete its first entries, so that it cannot fill a gap there. */
+  readonly pruneNode: () => Promise<void>;
 };
 
 /** In a hook, where no further hook can be declared, `atEnd` gets the function that stops everything. */
@@ -24,7 +28,8 @@ export async function startBooks(
 ): Promise<RunningBooks> {
   const cluster = await makeCluster(1, 3, 1, rules);
   const at = (name: string) => join(cluster.layout.dir, name);
-  cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
+  const settings = { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" };
+  cluster.start(0, settings);
   const client = await connect(at("client0/config.toml"));
   await client.send("ObserveAccounts");
   const notes: string[] = [];
@@ -45,6 +50,20 @@ export async function startBooks(
     client,
     notes,
     url: () => running.url,
+    pruneNode: async () => {
+      await cluster.end(0, "SIGTERM");
+      cluster.start(0, { ...settings, JUNO_LOG_KEEP_ENTRIES: "1000" });
+      await eventually("the node to prune", async () => {
+        // The gateway keeps up, so that it gets no gap of its own.
+        const { index } = await client.send("ObserveAccounts");
+        await openLedger(running.url)
+          .books.list({ atLeast: index })
+          .catch(() => undefined);
+        await client.sendAll(Array(100).fill("ObserveAccounts"));
+        using db = new DatabaseSync(at("node0/data/ledger.sqlite"), { readOnly: true, timeout: 10_000 });
+        return Number(db.prepare("SELECT min(first) AS first FROM log").get()?.first) > 1 || undefined;
+      });
+    },
     restart: async (meanwhile) => {
       await running.stop();
       meanwhile();

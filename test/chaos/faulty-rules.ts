@@ -30,10 +30,10 @@ export const faultyRules: readonly Mutant[] = [
     name: "filler-first",
     breaks: "a leader takes a command of client 0 every 10 s",
     file: "consensus/pacing/command-pool.ts",
-    find: "    if (client.requests.has(request) ||",
+    find: "    if (known !== undefined ||",
     replace: `const isLeftOut = id === 0 && tick < (pool.takenTick ?? 0) + 1000 && ${isOn};
       if (id === 0 && !isLeftOut) pool.takenTick = tick;
-      if (isLeftOut || client.requests.has(request) ||`,
+      if (isLeftOut || known !== undefined ||`,
   },
   {
     name: "forged-relays",

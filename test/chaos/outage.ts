@@ -4,7 +4,7 @@
  * Needs root on Linux, and iproute2.
  */
 
-import { makeHosts } from "../../bench/harness/network-namespace.ts";
+import { makeHosts } from "../../bench/links/network-namespace.ts";
 import { startSwitchedCluster } from "../cluster/switched-cluster.ts";
 
 const seconds = Number(process.argv[2] ?? 20);

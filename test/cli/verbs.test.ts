@@ -27,8 +27,8 @@ for (const [title, args, stderr] of [
   ["an unknown flag", ["up", "--frobnicate"], /No flag registered for --frobnicate/],
   ["a missing argument", ["send"], /Expected at least 1 argument/],
   ["a missing flag", ["start"], /Expected input for flag --config; --help shows an example/],
-  ["a number out of range", ["up", "-n", "0"], /must be a whole number from 1 to 32/],
-  ["a word for a number", ["init", "-n", "four"], /must be a whole number from 1 to 32/],
+  ["a number out of range", ["up", "-n", "0"], /must be a whole number from 1 to 64/],
+  ["a word for a number", ["init", "-n", "four"], /must be a whole number from 1 to 64/],
   ["a form that does not exist", ["status", "-o", "xml"], /table/],
   ["a time that is none", ["send", "--timeout", "soon", "ObserveAccounts"], /must be a number of seconds/],
   [

@@ -106,6 +106,8 @@ for (const [manner, reason] of [
 
 test("if the first validator drops commands, another one is chosen after one timeout", async (t) => {
   const { cluster, client } = await setUp(t, ["deaf", "honest", "honest", "honest"], quick);
+  // A client would stay with a leader.
+  for (const validator of cluster.validators) validator.leader = undefined;
   await allConnected(client);
   t.is(textOf(await client.send("CreateAccount Acct1")), 'Created Account: "Acct1"');
   const { repeated, preferred } = client.status();
@@ -399,13 +401,12 @@ test("a spare leader answers again once a validator names another leader", async
   t.is(client.status().repeated, 0);
 });
 
-test("a spare leader that ignores commands is asked to answer again before it is left", async (t) => {
+test("a client stays with a spare leader that ignores commands, and gets its results through followers", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest, { ...patient, lateMs: 1 });
   await untilSpare(cluster, client);
   for (const validator of [at(cluster, 2), at(cluster, 3)]) validator.isBusy = false;
   Object.assign(at(cluster, 0), { manner: "deaf" });
-  for (let i = 0; i < 4; i++) await client.send(`CreateAccount Late${i}`);
-  await until(() => at(cluster, 0).mode === "paths");
+  for (let i = 0; i < 4; i++) t.is(textOf(await client.send(`CreateAccount Late${i}`)), `Created Account: "Late${i}"`);
   t.is(client.status().preferred, at(cluster, 0).id);
 });
 

@@ -91,7 +91,7 @@ test("after a timeout another validator is tried, if there is one", (t) => {
   t.is(chosenNode(preference), node(2));
 });
 
-test("the leader is chosen, unless it was silent before", (t) => {
+test("the leader is chosen while it is connected, even if it is silent", (t) => {
   const preference = connectedTo(1, 2, 3);
   preferLeader(preference, node(3));
   t.is(chosenNode(preference), node(3));
@@ -100,7 +100,8 @@ test("the leader is chosen, unless it was silent before", (t) => {
   chooseAnother(preference);
   t.is(chosenNode(preference), node(1));
   preferLeader(preference, node(3));
-  t.is(chosenNode(preference), node(1));
+  chooseAnother(preference);
+  t.is(chosenNode(preference), node(3));
 });
 
 test("after timeouts every validator is tried once before any is tried twice", (t) => {
@@ -115,18 +116,17 @@ test("after timeouts every validator is tried once before any is tried twice", (
   t.is(chosenNode(preference), node(2));
 });
 
-test("a silent leader is chosen again after 100 agreements, after more with each further silence", (t) => {
-  const preference = connectedTo(1, 2, 3);
-  const leader = node(3);
+test("a silent follower gets a turn again after 100 agreements, after more with each further silence", (t) => {
+  const preference = connectedTo(1, 2);
+  const silent = chosenNode(preference);
   const agreementsUntilChosen = (): number => {
     chooseAnother(preference);
     for (let count = 0; ; count++) {
-      preferLeader(preference, leader);
-      if (chosenNode(preference) === leader) return count;
+      for (const now of [0, turnMs]) rotate(preference, now);
+      if (chosenNode(preference) === silent) return count;
       countAgreements(preference, 1);
     }
   };
-  preferLeader(preference, leader);
   t.deepEqual([1, 2, 3].map(agreementsUntilChosen), [100, 400, 1600]);
   countAgreements(preference, 1599);
   t.is(agreementsUntilChosen(), 6400, "it worked for a shorter time than it was avoided for");

@@ -35,7 +35,8 @@ type Validator = {
   readonly node?: number;
   /** Like a node before 0.3, it does not know bound questions. */
   readonly isOld?: boolean;
-  readonly delayMs?: number;
+  /** It answers only the first round, once it has been asked again. */
+  readonly isLate?: boolean;
   /** It first sends the answer to another process's question with the same number. */
   readonly answersOthers?: boolean;
 };
@@ -66,7 +67,9 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
     const { request, index, question: given } = opened.value.body.value;
     if (sameBytes(given, numbersQuestion)) return;
     asked[id]?.push(index);
-    await (validator.delayMs && delay(validator.delayMs));
+    if (validator.isLate && asked[id]?.length !== 1) return;
+    do await (validator.isLate && delay(5));
+    while (validator.isLate && asked[id]?.length === 1);
     const isAhead = index > validator.at();
     const until = performance.now() + 100;
     while (validator.at() < index && performance.now() < until) await delay(1);
@@ -188,7 +191,7 @@ test("answers to another process's question with the same number do not count", 
 test("answers count although later rounds have begun", async (t) => {
   const { queries, asked } = setUp(
     t,
-    four(() => 42).map((one) => ({ ...one, delayMs: 1500 })),
+    four(() => 42).map((one) => ({ ...one, isLate: true })),
   );
   t.is((await ask(queries, question, { signal: AbortSignal.timeout(60_000) })).index, 42);
   t.true((asked[0]?.length ?? 0) >= 2);

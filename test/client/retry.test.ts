@@ -11,7 +11,7 @@ import {
   type Retry,
   startSilence,
 } from "../../client/core/retry.ts";
-import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import type { LogIndex, RequestId } from "../../wire/types.ts";
 
 const limits = { minMs: 2000, maxMs: 15_000, lateMs: 250, chunkRequestsMax: 3, chunkBytesMax: 1000 };
 const id = (value: number) => value as RequestId;
@@ -77,8 +77,8 @@ test("a round goes out in chunks, oldest first, and stops when an answer comes",
   t.deepEqual(dueAt(world, 2050), [4, 5, 6]);
   settle(world, 1, 2060);
   t.deepEqual(dueAt(world, 2100), []);
-  t.deepEqual(dueAt(world, 4059), []);
-  t.deepEqual(dueAt(world, 4060), [2, 3, 4]);
+  t.deepEqual(dueAt(world, 8059), []);
+  t.deepEqual(dueAt(world, 8060), [2, 3, 4]);
 });
 
 test("chunks are limited in bytes as well, and hold at least one", (t) => {
@@ -158,7 +158,7 @@ function run(world: World, untilMs: number, answer: (now: number, shown?: number
 
 const sentTogether = (count: number) => worldAt(Array.from({ length: count }, (_, i) => [i + 1, 0]));
 
-test("late requests are shown to all validators only once", (t) => {
+test("late requests are shown only once", (t) => {
   t.deepEqual(run(sentTogether(3), 1900, () => []).shown, [[250, 1]]);
 });
 
@@ -195,23 +195,25 @@ test("a long queue is shown part by part, unless the leader serves it faster tha
   t.deepEqual([1, 12, 30].map(showingsAt), [1, 8, 1]);
 });
 
-test("the chosen validator is replaced after four late requests in a row that others answer first", (t) => {
-  const world = worldAt([[1, 0]]);
-  const answered = (request: number, first: number): boolean => {
-    world.retry.lateRequest = id(request);
-    const agreement = {
-      request: id(request),
-      refusal: undefined,
-      answers: [],
-      index: 1 as LogIndex,
-      outcome: new Uint8Array(),
-    };
-    return isChosenLate(world.retry, { ...agreement, nodes: [first as NodeId], firstSentAt: 0 }, 1 as NodeId);
+test("the chosen validator is in doubt after four late requests in a row", (t) => {
+  const { retry } = worldAt([[1, 0]]);
+  retry.lateRequest = id(1);
+  const late = (count: number): boolean[] => Array.from({ length: count }, () => isChosenLate(retry, id(1)));
+  t.deepEqual(late(3), [false, false, false]);
+  t.false(isChosenLate(retry, id(2)));
+  t.deepEqual(late(4), [false, false, false, true]);
+});
+
+test("after slow answers the first repeat waits longer, from two to six seconds", (t) => {
+  const repeatedAfter = (answerMs: number): number => {
+    const world = worldAt([[1, 0]]);
+    settle(world, 1, answerMs);
+    addRequest(world.pending, id(2), new Uint8Array(1), answerMs);
+    let waitedMs = 0;
+    while (dueAt(world, answerMs + waitedMs).length === 0) waitedMs += 50;
+    return waitedMs;
   };
-  const others = (count: number): boolean[] => Array.from({ length: count }, (_, at) => answered(at + 1, 2));
-  t.deepEqual(others(3), [false, false, false]);
-  t.false(answered(4, 1));
-  t.deepEqual(others(4), [false, false, false, true]);
+  t.deepEqual([10, 600, 1000, 2000, 60_000].map(repeatedAfter), [2000, 2000, 3000, 6000, 6000]);
 });
 
 test("commands that were lost together are all repeated once the answers stop where the shown ones ended", (t) => {

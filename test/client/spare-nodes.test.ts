@@ -1,4 +1,5 @@
 import test from "ava";
+import { scaledLimits } from "../../client/client.ts";
 import { addRequest, createPending } from "../../client/core/pending.ts";
 import {
   chooseSpare,
@@ -60,13 +61,13 @@ test("a validator that releases one answer at a time gains nothing by it", (t) =
   t.is(endOfSpare(spare, pending, stuckMs), "missing");
 });
 
-test("a request without any answer may wait; one with too few answers may not", (t) => {
+test("a request without any answer may wait; one with too few answers only as long again", (t) => {
   const [spare, pending] = [spareFrom(0), pendingOf(2)];
   t.is(endOfSpare(spare, pending, 0), undefined);
   t.is(endOfSpare(spare, pending, 1000), undefined);
   pending.requests.get(2 as RequestId)?.claims.push(claim);
   t.deepEqual(
-    [1000, 1000 + stuckMs - 1, 1000 + stuckMs].map((now) => endOfSpare(spare, pending, now)),
+    [1000, 1999, 2000].map((now) => endOfSpare(spare, pending, now)),
     [undefined, undefined, "missing"],
   );
 });
@@ -95,4 +96,14 @@ test("an early end between missing answers does not shorten the pause", (t) => {
     endSpare(spareFrom(now, spare), end, now + 1);
   }
   t.is(spare.pauseMs, 4 * pauseMsMin);
+});
+
+test("timeoutScale lengthens the wait for a missing answer", (t) => {
+  const spare = { ...createSpareNodes(scaledLimits(8).stuckMs), nodes: ids(7), until: spareMs };
+  const pending = pendingOf(1);
+  for (const { claims } of pending.requests.values()) claims.push(claim);
+  t.deepEqual(
+    [0, 1999, 2000].map((now) => endOfSpare(spare, pending, now)),
+    [undefined, undefined, "missing"],
+  );
 });

@@ -1,7 +1,9 @@
 /** A user's module: how it is loaded, checked and run. */
+
+import { execSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { checkApplication } from "../../cluster/check-application.ts";
@@ -10,6 +12,8 @@ import { podFiles } from "../../cluster/ops/export/pod-files.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
+import { isLimitDue } from "../../cluster/replica/time-limit.ts";
+import { loadApplication } from "../../config/files/application-file.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { CreateApplication } from "../../state-machine/application.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
@@ -43,6 +47,7 @@ test("init names a module's mistake, and writes nothing", async (t) => {
     ["export function create() {}", /create must return an object with the function apply$/],
     ["module.exports = {}", /is it an ES module/],
     [counter("async apply() {}"), /apply must be synchronous/],
+    [counter("", "export const commandMs = 10001;"), /commandMs must be a number from 0 to 10000$/],
     [counter("query: 1"), /with the function query$/],
     [counter("snapshot: () => '{}'"), /snapshot must return a Uint8Array$/],
     [counter("", "import './other.mjs';"), /imports ".\/other.mjs"; bundle the application into one file$/],
@@ -64,6 +69,15 @@ test("the check names the first difference", async (t) => {
     [counter("apply: () => ok(new Date().getUTCFullYear())"), /calls new Date\(\)/],
     [counter("query: () => ok(Math.random() < 1)"), /^question 1 \("q"\) after command 1 .*calls Math.random\(\)/],
     [counter("apply: () => ok(seed)", "const seed = Math.random();"), /^command 1 .*after a restart/],
+    [
+      counter("apply: (_, { time }) => ok(!!(count = 1 + new Date(time).getHours()))"),
+      /^command 1 .*depends on the time zone/,
+    ],
+    [
+      counter("query: () => ok(format(0.5))", "const { format } = new Intl.NumberFormat();"),
+      /^question 1 .*depends on the locale/,
+    ],
+    [counter("apply: () => ok('a'.localeCompare('b'))"), /calls localeCompare\(\), which depends on the locale/],
     [counter("apply: () => ok(++hidden)"), /^command 2 \("b"\): gives .*"2".*"1".* after a restart/],
     [counter("apply: () => ok(!++hidden), query: () => ok(hidden)"), /^question 1 .*after a restart/],
     [counter("apply: () => ok(++outer)", "let outer = 0;"), /^command 1 .*must hold the whole state/],
@@ -106,7 +120,8 @@ test("a command that throws halfway changes nothing, wherever the last snapshot 
   const warnings: string[] = [];
   const start = (state?: Uint8Array) =>
     createNodeStateMachine(new Uint8Array(32) as Digest, configuration, state, {
-      create,
+      first: "",
+      moduleOf: () => ({ create, commandMs: 0 }),
       warn: (text) => warnings.push(text),
     });
   const one = start();
@@ -123,20 +138,96 @@ test("a command that throws halfway changes nothing, wherever the last snapshot 
   t.regex(warnings[0] ?? "", /^the application failed at index 5: Error: zero at /);
 });
 
+test("an exception runs about a second of declared work again, and more only to spare large snapshots", (t) => {
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 5 });
+  for (const [commandMs, snapshotBytes, expected] of [
+    [5, 1, { snapshots: 24, repeated: 176 }],
+    [5, 20_000_000, { snapshots: 6, repeated: 794 }],
+    [0, 1, { snapshots: 0, repeated: 5000 }],
+  ] as const) {
+    const calls = { apply: 0, snapshot: 0 };
+    const create: CreateApplication = () => ({
+      apply: ([byte]) => {
+        if (byte === 0) throw new Error("zero");
+        calls.apply++;
+        return { ok: true, text: "" };
+      },
+      query: () => ({ ok: true, text: "" }),
+      snapshot: () => {
+        calls.snapshot++;
+        return new Uint8Array(snapshotBytes);
+      },
+    });
+    const hosted = { first: "", moduleOf: () => ({ create, commandMs }), warn: () => undefined };
+    const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
+    machine.apply(reportCodec.encode({ kind: "clock", time: 5000 }), validatorClientsFrom, 1);
+    for (let i = 0; i < 5000; i++) machine.apply(Uint8Array.of(1), 7, 2 + i);
+    const snapshots = calls.snapshot;
+    machine.apply(Uint8Array.of(0), 7, 5002);
+    t.deepEqual({ snapshots, repeated: calls.apply - 5000 }, expected);
+  }
+});
+
+test("an endless query ends with an error, and its repeats do not run", (t) => {
+  let runs = 0;
+  const create: CreateApplication = () => {
+    let isHalfway = false;
+    return {
+      apply: () => ({ ok: true, text: "" }),
+      query: () => {
+        isHalfway = true;
+        for (runs++; ; ) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      },
+      snapshot: () => Uint8Array.of(Number(isHalfway)),
+    };
+  };
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 5 });
+  const hosted = { first: "", moduleOf: () => ({ create, commandMs: 0 }), warn: () => undefined, queryMsMax: 200 };
+  const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
+  for (let i = 0; i < 3; i++)
+    t.regex(showOutcome(machine.query(Buffer.from("application\nloop"))).text, /within 0.2 s/);
+  t.true(runs <= 1);
+  t.is(machine.snapshot().at(-1), 0);
+});
+
+test("all queries have the time limit at first, and later unless they flood", (t) => {
+  const sampling = {};
+  const limitedAt = (ms: number): number =>
+    Array.from({ length: 3000 }).filter(() => isLimitDue(sampling, 90_000 + ms)).length;
+  t.deepEqual([0, 29_999, 30_000, 31_000, 60_000].map(limitedAt), [3000, 3000, 1000, 200, 1000]);
+});
+
+test("the page's command bundles a CommonJS package", async (t) => {
+  const root = join(import.meta.dirname, "../..");
+  const dir = dirname(fileWith(t, ""));
+  writeFileSync(join(dir, "store.ts"), counter("", 'import { parse } from "yaml"; parse("a: 1");'));
+  const [command] = /(?<=npx )esbuild .*/.exec(readFileSync(join(root, "docs/clients/state-machine.md"), "utf8")) ?? [];
+  execSync(`"$NODE_PATH"/.bin/${command}`, {
+    cwd: dir,
+    stdio: "pipe",
+    env: { ...process.env, NODE_PATH: join(root, "node_modules") },
+  });
+  t.is(reasonOf(await loadApplication(join(dir, "store.mjs"))), "");
+});
+
 test("exports carry the module, and nothing starts with another file", async (t) => {
   const other = fileWith(t, "throw new Error('this must not run')");
   const dir = dirname(other);
   const layout = must(
     await initCluster({ dir, nodes: 1, clients: 1, gateway: true, basePort: 0, application: example }),
   );
+  const added = (await runJunoHere(["application", "add", fileWith(t, counter("")), "--dir", dir])).stdout.trim();
   const { nodes, gateway } = must(podFiles(layout));
   for (const files of [nodes[0]?.files, gateway]) {
     t.is(files?.["application.mjs"], readFileSync(example, "utf8"));
+    t.is(files?.[basename(added)], counter(""));
     t.regex(files?.["config.toml"] ?? "", /^application = "application.mjs"/m);
   }
   const copy = join(dir, "application.mjs");
   t.deepEqual(
-    must(composeServices(layout)).map(({ reads }) => reads.includes(copy)),
+    must(composeServices(layout)).map(({ reads }) => reads.includes(copy) && reads.includes(added)),
     [true, true],
   );
   writeFileSync(copy, readFileSync(other));

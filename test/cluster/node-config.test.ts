@@ -1,5 +1,4 @@
 import { writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import {
@@ -9,6 +8,7 @@ import {
   readNodeConfig,
   renderNodeConfig,
 } from "../../config/node-config.ts";
+import { verifierThreads } from "../../config/processors.ts";
 import { variableOf } from "../../config/settings/layers.ts";
 import { nodeKeys } from "../../config/settings/node-keys.ts";
 import { accepted, reasonOf } from "./reason-of.ts";
@@ -29,7 +29,7 @@ test("a file that says who the node is gets a default for all else, and no defau
   t.like(config, rest);
   t.deepEqual(config.listen, { ...listen, httpTokenFile: join(dirname(file), "http-token") });
   t.is(config.verifier.engine, verifier.engine);
-  t.is(config.verifier.threads, Math.max(1, Math.floor(availableParallelism() / 2)));
+  t.is(config.verifier.threads, verifierThreads(1));
   t.is(config.tls, undefined);
 });
 

@@ -13,6 +13,7 @@ import type { LogIndex } from "../../wire/types.ts";
 import { sampleStatus } from "./sample-status.ts";
 
 test("hints name the command as this person can type it", (t) => {
+  t.is(commandOf({ juno_script: "./scripts/juno.sh" }), "./scripts/juno.sh");
   t.is(commandOf({ npm_lifecycle_event: "juno", npm_command: "run" }), "npm run juno --");
   t.is(commandOf({ npm_command: "exec", npm_lifecycle_script: "juno up" }), "npx juno");
   t.is(commandOf({ npm_command: "exec", npm_lifecycle_script: "ava" }), "juno");

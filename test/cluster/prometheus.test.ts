@@ -61,6 +61,7 @@ const situations: readonly Situation[] = [
   { firing: ["JunoBehind"], changes: () => ({ commitIndex: 50_000 }) },
   { firing: ["JunoCertificateExpires"], changes: () => ({ tlsExpiresMs: warningDays * dayMs }) },
   { firing: [], changes: () => ({ quotas: [{ client: 3, usedBytes: 80, quotaBytes: 100 }] }) },
+  { firing: ["JunoDisagreement"], changes: () => ({ disagreement: { about: "states", index: 300 } }) },
   { firing: ["JunoClockAhead"], changes: () => ({ clockAheadMs: 90_000 }) },
   { firing: ["JunoQuotaNearlyUsed"], changes: () => ({ quotas: [{ client: 3, usedBytes: 81, quotaBytes: 100 }] }) },
 ];

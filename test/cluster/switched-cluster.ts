@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../../bench/harness/bench-cluster.ts";
-import type { Hosts } from "../../bench/harness/network-namespace.ts";
+import type { Hosts } from "../../bench/links/network-namespace.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";

@@ -70,3 +70,13 @@ test("a commit certificate with a vote of its own above its lock", (t) => {
   t.is(inCommit(member(in5(7)), 1, 1), "its vote to commit index 1 in term 1");
   t.is(inCommit(member(locked, 0), 6, 7), undefined);
 });
+
+test("certificates that a leader passes on show forgotten votes too", (t) => {
+  const state = member({ ...in5(7), lock: certificate(5, 6, genesis) });
+  const inPassed = (kind: "replicated" | "committed", index: number): string | undefined =>
+    forgottenIn(state, { kind, certificate: certificate(5, index, genesis) });
+  t.is(inPassed("replicated", 7), undefined);
+  t.is(inPassed("replicated", 8), "its acknowledgement of index 8 in term 5");
+  t.is(inPassed("committed", 6), undefined);
+  t.is(inPassed("committed", 7), "its vote to commit index 7 in term 5");
+});

@@ -92,7 +92,8 @@ test("the allowance doubles once after hand-overs, and stays within the fairness
     step(state, append(state, term + 1, 1, [], { proof: proof(term + 1, 1) }));
     return waited;
   });
-  t.deepEqual(waits, [260, 510, 510]);
+  // From tick 400 on, the command is overdue and counts twice.
+  t.deepEqual(waits, [260, 455, 455]);
   t.deepEqual(state.endedTerms, { planned: 3, failed: 0 });
   t.is(whileLeftOut(follower({ fairnessTimeoutTicks: 210 })), 220);
 });
@@ -169,7 +170,7 @@ test("a leader that commits the entries of an earlier term one at a time is give
       certificate: certificate(2, index, hashAt(state.tail, index) ?? lastHash(state.tail)),
     });
   });
-  t.is(waited, 510);
+  t.is(waited, 455);
 });
 
 test("a leader cannot hide a waiting command behind its client's newer ones, by proposing those and taking them back", (t) => {
@@ -187,4 +188,17 @@ test("a leader cannot hide a waiting command behind its client's newer ones, by 
     wait(5);
   });
   t.is(waited, 260);
+});
+
+test("a witness shows all commands that it has from the client, also if a peer has relayed them first", (t) => {
+  const shownAfter = (...payers: number[]) => {
+    const state = follower();
+    for (const payer of payers)
+      step(state, { kind: "commands", entries: { ...commands([1, 2, 3]), payers: [payer, payer, payer] } });
+    return messages(ticks(state, 11)).join();
+  };
+  t.deepEqual(
+    [shownAfter(16), shownAfter(-4), shownAfter(-4, 16)],
+    ["RELAY(3) to 1,2,3", "RELAY(1) to 1,2,3", "RELAY(3) to 1,2,3"],
+  );
 });

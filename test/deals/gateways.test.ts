@@ -3,6 +3,7 @@ import { hash, randomBytes } from "node:crypto";
 import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
@@ -142,6 +143,24 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
   t.is((await buyer.query(`get orders["${mark}"].seller == @north-gateway`)).value, true);
   for (const name of ["@east", "@west", "@west-gateway", "@north-client"])
     t.deepEqual((await buyer.query(name)).value, (await openLedger(east.url).query("std/money", name)).value, name);
+  t.is((await buyer.query("@east")).warnings, undefined);
+  {
+    // As if earlier versions had opened the deal.
+    using db = new DatabaseSync(join(east.dir, "gateway/data/deals.sqlite"), { timeout: 60_000 });
+    db.exec("PRAGMA secure_delete = ON");
+    const replace = db.prepare(
+      "UPDATE item SET content = CAST(replace(content, ?, ?) AS BLOB) WHERE head = ? AND position = 1",
+    );
+    const ask = () => buyer.query(`get orders["${mark}"].seller == @north`);
+    replace.run('"names":', '"other":', id);
+    const unknown = await ask();
+    t.is(unknown.value, false);
+    t.regex(String(unknown.warnings), /@north is read as in public calls.* @north-gateway for the party/);
+    t.regex((await east.juno("deal", "call", id, 'buy("none", @east, 1)')).stderr, /; @east is read/);
+    db.prepare("INSERT INTO card_names VALUES (?)").run(id);
+    t.is((await ask()).value, true);
+    replace.run('"other":', '"names":', id);
+  }
   t.is(await failureOf(buyer.send({ command: 'buy("tea", @south, 1)' })), "400 malformed never");
   const buy = (count: number, options: object) =>
     buyer.call.buy?.({ name: mark, buyer: principalOf(east), count }, options) as Promise<DealStep>;

@@ -1,57 +1,19 @@
 /** Real nodes that run the key-value example. */
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import { runRepl } from "../../cli/repl/repl.ts";
 import { ledgerOf } from "../../client/ledger.ts";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
-import { findCluster } from "../../config/files/cluster-layout.ts";
-import { readGatewayConfig } from "../../config/gateway-config.ts";
-import { startGateway } from "../../gateway/start-gateway.ts";
 import { checkReceipt } from "../../sdk/check-receipt.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, mostlyIdle, type TestCluster } from "./cluster-processes.ts";
+import { clusterIn, example, gatewayOf, initWith, juno, saved } from "./application-cluster.ts";
+import { eventually, mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
-const example = readFileSync(new URL("../../examples/key-value/store.mjs", import.meta.url), "utf8");
 const off = /contracts, books and deals are off/;
-
-async function initWith(nodes: number, source: string): Promise<string> {
-  const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
-  const application = saved(dir, "store.mjs", source);
-  must(await initCluster({ dir, nodes, clients: 1, admins: 1, gateway: true, basePort: 0, threads: 1, application }));
-  return dir;
-}
-
-function saved(dir: string, name: string, text: string): string {
-  writeFileSync(join(dir, name), text);
-  return join(dir, name);
-}
-
-function clusterIn(t: ExecutionContext, dir: string): TestCluster {
-  const cluster = clusterOf(must(findCluster(dir)));
-  t.teardown(cluster.dispose);
-  return cluster;
-}
-
-async function gatewayOf(t: ExecutionContext, { layout }: TestCluster): Promise<string> {
-  const config = must(readGatewayConfig(layout.gateway, {}, {}));
-  const { url, stop } = must(await startGateway(config, { env: {}, onNote: () => undefined }));
-  t.teardown(stop);
-  await eventually("the gateway", async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined);
-  return url;
-}
-
-/** Returns all that the verb prints. */
-async function juno(t: ExecutionContext, code: number, dir: string, ...args: string[]): Promise<string> {
-  const ended = await runJunoHere([...args, "--dir", dir]);
-  t.is(ended.code, code, `${args.join(" ")}: ${ended.stderr}`);
-  return ended.stdout + ended.stderr;
-}
 
 test.serial("clients, verbs and the gateway pass commands on unparsed, and contracts are off", async (t) => {
   const dir = await initWith(1, example);
@@ -153,6 +115,7 @@ test.serial(
     );
     const added = cluster.start(4, pruning);
     await juno(t, 0, dir, "member", "add", card, "--timeout", "0");
+    await eventually("its promotion", async () => (await cluster.status(4))?.membership === "validator" || undefined);
     await cluster.agreement();
     t.regex(added.output, /starting again with the state of other nodes/);
     t.is((await cluster.status(4))?.membership, "validator");

@@ -18,5 +18,7 @@ test("bench books imports both books, reads their statements, and judges the rat
   // The ratios are noise at this size, so either verdict can be right. A ratio that rounds to its bound allows both.
   const worst = Math.min(...margins);
   t.true(code === 0 ? worst >= 0 : code === 1 && worst <= 0, stdout);
-  t.is(stderr, code === 0 ? "" : "A ratio is outside its bound.\n");
+  const estimate = /^Estimated duration: .*\n/;
+  t.regex(stderr, estimate);
+  t.is(stderr.replace(estimate, ""), code === 0 ? "" : "A ratio is outside its bound.\n");
 });

@@ -11,10 +11,11 @@ const pngSignature = "89504e470d0a1a0a";
 export function readRunFile(t: ExecutionContext, folder: string, name: string, pictures: readonly string[]): RunFile {
   const file = JSON.parse(readFileSync(join(folder, `${name}.json`), "utf8")) as RunFile;
   const samples = file.samples.length > 0 ? [`${name}-samples.csv`] : [];
+  const logs = file.conditions?.clusters.length ? [`${name}-nodes.log`] : [];
   const drawn = pictures.flatMap((picture) => ["png", "svg", "vl.json"].map((end) => `${picture}.${end}`));
   t.deepEqual(
     readdirSync(folder).sort(),
-    ["figures.md", `${name}.csv`, `${name}.json`, ...samples, ...drawn].sort(),
+    ["figures.md", `${name}.csv`, `${name}.json`, ...samples, ...logs, ...drawn].sort(),
     "the files of one run, and no others",
   );
   t.is(file.format, 1);

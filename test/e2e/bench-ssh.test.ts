@@ -6,7 +6,7 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { stringify } from "smol-toml";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { makeHosts, namespacesObstacle } from "../../bench/harness/network-namespace.ts";
+import { makeHosts, namespacesObstacle } from "../../bench/links/network-namespace.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { benchFolders, processesOf, runBench } from "./bench-process.ts";
 import { oneOf } from "./bench-run-file.ts";

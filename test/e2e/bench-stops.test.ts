@@ -1,8 +1,10 @@
 /** `juno bench` stops early on Ctrl-C, which leaves only what was measured, and on wrong flags, with a message that names valid values. */
+
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
+import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
+import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
 import { type BenchFolders, benchFolders, hasNodes, processesOf, runBench, runBenchHere } from "./bench-process.ts";
 
 type When = (folders: BenchFolders, stderr: string) => boolean;
@@ -17,7 +19,9 @@ const hasBegun: When = (_, stderr) => stderr.includes("not a scaling result") ||
  */
 const longRuns: readonly (readonly [line: string, when: When, where: string])[] = [
   ["first --nodes 1 --commands 1000000", hasNodes, "in a cluster"],
-  ["scaling --quick", hasNodes, "in a cluster with a network of its own"],
+  ...(namespacesObstacle() === undefined
+    ? [["hosts --quick --nodes 1", hasNodes, "in a cluster with a network of its own"] as const]
+    : []),
   ["check --quick --runs 100", hasBegun, "at the engines"],
   ["cores --seconds 3600 --cores 1 --only pool", isMeasuring("cores-part"), "in a process of its own"],
   ["micro --engine sodium --sizes 1 --runs 100", hasBegun, "between two parts"],
@@ -68,7 +72,7 @@ function networksOf(pid: number): string[] {
 }
 
 const wrong: readonly (readonly [args: readonly string[], code: number, advice: RegExp])[] = [
-  [["first", "--nodes", "33"], 2, /nodes: must be a whole number from 1 to 32/],
+  [["first", "--nodes", "65"], 2, /nodes: must be a whole number from 1 to 64/],
   [["first", "--engine", "fast"], 2, /one of \(simd\|sodium\|openssl\|noble\)/],
   [["throughput", "--nodes", "4,4"], 2, /must name each value once/],
   [["cores", "--cores", "1024"], 1, /--cores 1024: only \d+ may be used here; ask for that many at most/],

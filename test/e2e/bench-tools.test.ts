@@ -1,10 +1,10 @@
 /** The verbs of `juno bench` that need other programs. */
 
 import test from "ava";
-import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
-import { hasH2load } from "../../bench/harness/h2load.ts";
-import { namespacesObstacle } from "../../bench/harness/network-namespace.ts";
-import { findPostgres } from "../../bench/harness/postgres-cluster.ts";
+import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
+import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
+import { hasH2load } from "../../bench/peers/h2load.ts";
+import { findPostgres } from "../../bench/peers/postgres-cluster.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";
 

@@ -4,14 +4,13 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
+import type { Verdict } from "../../bench/check/judge.ts";
+import { ratioGroups } from "../../bench/check/ratios/groups.ts";
 import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
 import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
-import type { Verdict } from "../../bench/harness/judge.ts";
-import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
-import { threadNames, workKinds } from "../../bench/scaling/model.ts";
-import { limitName, placeName, predictedFor, sites } from "../../bench/scaling/places.ts";
+import { median } from "../processor-time.ts";
 import { isNear, leftNothing, measured, valuesOf } from "./bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, readRunFile, rowsOf } from "./bench-run-file.ts";
@@ -81,14 +80,15 @@ test.serial("against another checkout, here the same one", async (t) => {
 });
 
 test.serial("throughput", async (t) => {
-  const line = "throughput --nodes 4 --down 1 --audit --commands 50 --runs 1 --keys 3 --accounts 7";
+  const line = "throughput --nodes 4 --down 1 --audit --quick --commands 50 --runs 1 --keys 3 --accounts 7";
   const { rows, settings } = await measured(t, line);
   t.like(settings, { workload: "money", keys: 3, accounts: 7, down: 1, audit: true });
   for (const series of ["client batching (batch test)", "leader batching (many test)"]) {
     t.true(oneOf(rows, "throughput", series) > 0 && oneOf(rows, "CPU per command and node", series) > 0);
     t.true(oneOf(rows, "latency p50 in the flood", series) <= oneOf(rows, "latency p99 in the flood", series));
+    t.true(oneOf(rows, "leader's bytes per command", series) > 2 * 64, "two followers get each signature");
   }
-  t.is(rows.length, 10);
+  t.is(rows.length, 14);
 });
 
 const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
@@ -96,18 +96,26 @@ const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
 withMasks("cores (needs taskset)", async (t) => {
   const line = "cores --quick --audit --workload demo --nodes 1 --cores 1 --commands 50 --set threads.layout=spread";
   // As a process, since it changes its own CPU mask.
-  const { rows } = await measured(t, line, { run: runBench, pictures: ["cores", "cores-threads"] });
+  const { rows } = await measured(t, line, { run: runBench, pictures: ["cores", "cores-cluster", "cores-threads"] });
   const checkers = ["verifier pool", "independent processes"];
   for (const one of [...checkers, "one validator, spread", "1 nodes, client batching", "1 nodes, leader batching"])
     t.true(oneOf(rows, "rate", one) > 0);
   // On one core, the rate cannot exceed a second divided by the time of one signature.
   for (const one of checkers) t.true(oneOf(rows, "rate", one) * oneOf(rows, "CPU per signature", one) <= 1_020_000);
-  const [poolUs = 0, aloneUs = 0] = checkers.map((one) => oneOf(rows, "CPU per signature", one));
-  t.true(poolUs < 2 * aloneUs, `${poolUs} µs in the pool and ${aloneUs} alone: the same checks`);
   for (const one of ["one validator", "client batching"]) {
     const threads = new Map(valuesOf(rows, "time of a thread", one));
     t.true(serialThreads.every((name) => (threads.get(name) ?? 0) > 0));
   }
+});
+
+withMasks("the pool and independent processes do the same checks (needs taskset)", async (t) => {
+  const { rows } = await measured(t, "cores --quick --only pool --cores 1 --runs 3", { run: runBench });
+  const alone = rowsOf(rows, "CPU per signature", "independent processes");
+  // The machine's speed can double between two measurements.
+  const ratios = rowsOf(rows, "CPU per signature", "verifier pool").map(
+    ({ value }, i) => value / (alone[i]?.value ?? 0),
+  );
+  t.true(median(ratios) < 2, `the pool takes ${ratios.join(", ")} times as long`);
 });
 
 test.serial("flood", async (t) => {
@@ -180,7 +188,8 @@ test.serial("cluster: steady queries, a workload's mistakes, and Ctrl-C", async 
   const args = ["cluster", cluster.layout.dir, "--yes", "--quick", "--out", folders.out];
   const announced = async (...flags: string[]) =>
     (await runBenchHere(folders, ["cluster", cluster.layout.dir, ...flags])).stderr;
-  t.regex(await announced(), /as many transfers .* 6 floods of 10 s/);
+  t.regex(await announced(), /up to 40,346 transfers/);
+  t.regex(await announced("--seconds", "10"), /as many transfers .* 6 floods of 10 s/);
   t.regex(await announced("--commands", "5000"), /up to 40,346 transfers/);
   t.regex(await announced("--commands", "5000", "--warm-up", "5"), /as many transfers .* 6 floods of 5000 commands/);
   const mistakes = [
@@ -255,31 +264,13 @@ test.serial("micro", async (t) => {
 });
 
 test.serial("scaling", async (t) => {
-  const { rows } = await measured(t, "scaling --quick");
-  for (const thread of threadNames) {
-    t.deepEqual(
-      valuesOf(rows, "fitted processor time", thread).map(([x]) => x),
-      [...workKinds],
-    );
-  }
-  t.true(rowsOf(rows, "fitted / measured").every(({ value }) => value > 0));
-  t.true(
-    rowsOf(rows, "message bytes").every(({ value }) => value > 64),
-    "each has a signature in it",
+  const { rows, conditions } = await measured(t, "scaling --quick --check");
+  t.deepEqual(
+    conditions?.clusters.map(({ layouts }) => layouts),
+    [["spread"], ["spread"]],
   );
-  // A prediction is its lowest limit.
-  const names = ["processors", "verifying threads", "the leader's uplink", "window of batches", "thread "];
-  for (const cores of predictedFor.cores) {
-    for (const gigabits of predictedFor.gigabits) {
-      const place = placeName(cores, gigabits);
-      for (const { site } of sites) {
-        const limits = names.map((name) => new Map(valuesOf(rows, "limit", limitName(name, place, site))));
-        for (const [nodes, value] of valuesOf(rows, `predicted throughput, ${site}`, place)) {
-          t.is(value, Math.min(...limits.map((limit) => limit.get(nodes) ?? Number.NaN)));
-        }
-      }
-    }
-  }
+  t.true(rowsOf(rows, "estimated ceiling").every(({ value }) => value > 0));
+  for (const [nodes, bytes] of valuesOf(rows, "leader's bytes per command")) t.is(bytes > 64, nodes === 2);
 });
 
 test.serial("hopper", async (t) => {

@@ -2,7 +2,14 @@
 import { setImmediate as turn } from "node:timers/promises";
 import test from "ava";
 import { dearOutcomeBytesMin, dearResultsMin } from "../../gateway/limits.ts";
-import { beforeShowing, type Freshness, waitForEntry, waitUntilFresh } from "../../gateway/replica/fresh-reads.ts";
+import {
+  beforeShowing,
+  type Freshness,
+  waitForEntry,
+  waitForReplica,
+  waitUntilFresh,
+} from "../../gateway/replica/fresh-reads.ts";
+import type { Progress } from "../../gateway/replica/replica.ts";
 
 function replicaAt(applied: number, isBehind = false) {
   const listeners = new Set<() => void>();
@@ -63,4 +70,13 @@ test("no answer waits for a replica that is far behind, but reads still do", asy
   t.false(await isDone(reading));
   replica.apply(100);
   t.true(await reading);
+});
+
+test("a request stops waiting for a replica that a snapshot replaces, but not for one that only stores it", async (t) => {
+  const keepsWaiting = (isReady: boolean): Promise<boolean> => {
+    let looks = 0;
+    const replica = { progress: () => ({ stage: "installing", isReady }) as Progress, onNews: () => () => undefined };
+    return waitForReplica(replica, () => ++looks > 4, 60_000, new AbortController().signal);
+  };
+  t.deepEqual([await keepsWaiting(false), await keepsWaiting(true)], [false, true]);
 });

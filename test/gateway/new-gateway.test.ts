@@ -1,6 +1,6 @@
 /** A new gateway serves from a snapshot, says which entries it lacks, and has them all in the end. */
 import { once } from "node:events";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -8,7 +8,7 @@ import { standardSource } from "../../client/find-source.ts";
 import { ledgerOf } from "../../client/ledger.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { savedEntriesMin } from "../../gateway/replica/interim-replica.ts";
+import { checkpointEntries, replayedMax } from "../../gateway/limits.ts";
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkReceipt, openLedger, postingCall } from "../../sdk/index.ts";
@@ -19,10 +19,10 @@ import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 
-const snapshot = 2 * savedEntriesMin;
+const snapshot = 2 * replayedMax;
 const adjustments = snapshot + 800;
 
-/** Puts a proxy between client 1 and the node, which holds back requests for most entries before the snapshot until the result is called. */
+/** Puts a proxy between client 1 and the node, which holds back requests for entries before the snapshot until the result is called. */
 async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promise<() => void> {
   const id = clusterIdOf(sha256, accepted(readGenesisFile(layout.genesis)).genesis);
   const file = layout.clients[1]?.config ?? "";
@@ -34,6 +34,8 @@ async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promi
     outward.on("error", () => inward.destroy()).pipe(inward);
     // The transport's hello has eight bytes, and so has the length before each frame.
     let [bytes, isGreeted] = [Buffer.alloc(0), false];
+    // On the connection that follows the newest entries, such a request only asks whether the node has them.
+    let isFollowing = false;
     const nextLength = (): number => (bytes.length < 8 || !isGreeted ? 8 : 8 + Number(bytes.readBigUInt64BE()));
     try {
       for await (const more of inward) {
@@ -41,8 +43,10 @@ async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promi
         for (let length = nextLength(); length <= bytes.length; length = nextLength()) {
           const opened = open(bytes.subarray(8, length), id);
           const from = opened.ok && opened.value.body.$case === "logRequest" ? opened.value.body.value.fromIndex : 0;
-          if (from > 1 && from <= snapshot) await released.promise;
-          outward.write(bytes.subarray(0, length));
+          const frame = bytes.subarray(0, length);
+          isFollowing ||= from >= snapshot;
+          if (from > 0 && !isFollowing) void released.promise.then(() => outward.write(frame));
+          else outward.write(frame);
           [bytes, isGreeted] = [bytes.subarray(length), true];
         }
       }
@@ -83,9 +87,8 @@ test("a new gateway answers for the state at once, and for old entries only when
   await eventually("a snapshot", async () => snapshotsIn(join(dir, "node0/data"))[0]);
 
   const release = await holdOldEntries(t, cluster.layout);
-  const gateway = await startConfigured(
-    writeConfig(join(dir, "new"), join(dir, "client1/config.toml"), "unsigned = true"),
-  );
+  const config = writeConfig(join(dir, "new"), join(dir, "client1/config.toml"), "unsigned = true");
+  const gateway = await startConfigured(config);
   t.teardown(gateway.stop);
   const ask = (path: string) => askAt(gateway.url + path);
   const account = await eventually("a balance", async () => {
@@ -93,8 +96,8 @@ test("a new gateway answers for the state at once, and for old entries only when
     return answer.status === 200 ? answer : undefined;
   });
   t.is(account.balance, `${adjustments}%1`);
-  const first = Number(/^serving the state and the entries from (\d+) on/m.exec(gateway.notes.join("\n"))?.[1]);
-  t.true(first > snapshot + 100, "most entries after the snapshot are applied without being stored");
+  const first = snapshot + 1;
+  t.notRegex((await ask("/metrics")).text, /^juno_gateway_(gap_entries\{|health.*"degraded"\} 1)/m, "no alert fires");
   t.regex((await ask("/metrics")).text, new RegExp(`^juno_gateway_missing_entries ${first - 1}$`, "m"));
 
   const ledger = openLedger(gateway.url);
@@ -108,8 +111,6 @@ test("a new gateway answers for the state at once, and for old entries only when
       index,
       isResultProved: true,
     });
-  const stream = await fetch(`${gateway.url}/v1/events?from=${sent.index}`);
-  const cut = t.throwsAsync(stream.text(), undefined, "a stream that is cut does not look complete");
 
   const old = [
     "entries?from=1&limit=50",
@@ -131,11 +132,71 @@ test("a new gateway answers for the state at once, and for old entries only when
     [50, 1000, 1000, 50, posted, 2, 2],
   );
 
-  await cut;
   const next = await ledger.send("AdjustAccount a 1%1");
-  t.is((await events.next()).value?.index, next.index, "a reader continues across the change of replicas");
+  t.is((await events.next()).value?.index, next.index, "a reader continues while the gap is filled");
   await events.return();
   t.is((await ask("/v1/accounts/a")).balance, `${adjustments + 2}%1`);
-  await eventually("the interim folder to go", async () => !existsSync(join(dir, "new/data/interim")) || undefined);
   t.regex((await ask("/metrics")).text, /^juno_gateway_missing_entries 0$/m);
+  t.notRegex(gateway.notes.join("\n"), /lacks|cannot/);
+
+  // It returns far behind, and a reader of the whole log gets every entry once, with its time.
+  await gateway.stop();
+  await client.flood(Array(2 * snapshot).fill("AdjustAccount a 1%1"), { batched: true });
+  const { index: last } = await post("last");
+  await eventually("a later snapshot", async () =>
+    snapshotsIn(join(dir, "node0/data")).find((index) => index >= 3 * snapshot),
+  );
+  const returned = await startConfigured(config);
+  t.teardown(returned.stop);
+  let expected = 1;
+  for await (const { index, time } of openLedger(returned.url).events({ from: 1, since: "2000-01-01" })) {
+    if (index !== expected || time === undefined || index === last) break;
+    expected++;
+  }
+  t.is(expected, last);
+  const statement = await eventually(
+    "the statement",
+    async () => (await askAt(`${returned.url}/v1/books/trade/statement?account=Bank`)).lines,
+  );
+  t.is(statement.length, 3);
+  await returned.stop();
+
+  // Juno 0.5 left the newest entries in `interim`, which is a replica's folder.
+  const upgradedConfig = writeConfig(join(dir, "upgraded"), join(dir, "client1/config.toml"), "");
+  const data = join(dir, "upgraded/data");
+  cpSync(join(dir, "new/data"), join(data, "interim"), { recursive: true });
+  const upgraded = await startConfigured(upgradedConfig);
+  t.teardown(upgraded.stop);
+  t.false(existsSync(join(data, "interim")));
+  t.is(globSync("history/*/1/results.sqlite", { cwd: data }).length, 1, "it has become a volume");
+  const entries = await eventually(
+    "an entry",
+    async () => (await askAt(`${upgraded.url}/v1/entries?from=${last}&limit=1`)).entries?.[0],
+  );
+  t.is(entries.index, last);
+  await upgraded.stop();
+
+  // With `keepEntries`, old entries go although their volume also has entries that must stay.
+  const end = checkpointEntries + 2 * snapshot;
+  await client.flood(Array(end - last).fill("AdjustAccount a 1%1"), { batched: true });
+  await eventually("the last snapshot", async () => snapshotsIn(join(dir, "node0/data")).find((index) => index >= end));
+  const keepEntries = 30_000;
+  const pruning = await startConfigured(
+    writeConfig(join(dir, "pruning"), join(dir, "client1/config.toml"), `keepEntries = ${keepEntries}`),
+  );
+  t.teardown(pruning.stop);
+  const served = (path: string, status: number) =>
+    eventually(
+      `${status} for ${path}`,
+      async () => {
+        const answer = await askAt(`${pruning.url}/v1/${path}`);
+        return answer.status === status ? answer : undefined;
+      },
+      180_000,
+    );
+  await served(`entries/${end - keepEntries + 1000}/receipt`, 200);
+  await served(`entries?from=${last}&limit=1`, 410);
+  await served(`entries/${end - keepEntries + 1000}/receipt`, 200);
+  t.deepEqual((await served("books/trade/statement?account=Bank", 200)).lines, statement);
+  t.notRegex(pruning.notes.join("\n"), /lacks|cannot|earlier entries:/);
 });

@@ -1,9 +1,10 @@
 /** A gateway keeps what it has when nodes prune past it, and fills the gap from a node or from files. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
 import { checkReceipt } from "../../sdk/index.ts";
@@ -22,6 +23,7 @@ import {
   pruneAll,
   pruning,
   receipts,
+  recover,
   settled,
   startGateway,
   startNode,
@@ -43,6 +45,8 @@ test.serial(
     await site.cluster.agreement();
     await site.cluster.end(3, "SIGTERM");
     await startGateway(site);
+    // It starts again with the nodes' state, and no request may find its port closed meanwhile.
+    while (!/^juno_gateway_gap_entries\{/m.test((await ask(site, "/metrics")).text)) await sleep(20);
     const [, first, last] = await untilText(site, "/metrics", /^juno_gateway_gap_entries\{first="(\d+)",last="(\d+)"/m);
     await post(site, "2016-03-01");
     const gap = new RegExp(`lacks entries ${first} to ${last}`);
@@ -53,6 +57,21 @@ test.serial(
     );
     t.deepEqual(await receipts(site), ["r0", "r2"]);
     t.deepEqual([await hasStatement(site, "2016-02-01"), await hasStatement(site, "2016-02-02")], [false, true]);
+    const posting = [
+      "--day",
+      "2016-02-01",
+      "--dir",
+      at(site, ""),
+      "--gateway",
+      site.gateway?.url ?? "",
+      "--timeout",
+      "120",
+    ];
+    t.regex(
+      (await juno(1, "books", "post", "trade", "x", "Bank=1", "Sales=-1", ...posting)).stderr,
+      /cannot be compared/,
+    );
+    const untouched = await juno(0, "books", "post", "trade", "x", "Tea=1", "Cash=-1", ...posting);
     t.like(await ask(site, "/v1/books/trade/posting?ref=r0"), { index: early.index });
     t.like(await ask(site, `/v1/entries/${early.index}/proof`), { index: early.index });
     for (const filter of ["", "since=2000-01-01", `until=${new Date().toISOString()}`])
@@ -67,7 +86,7 @@ test.serial(
     const { entries } = await ask(site, "/v1/entries?event=std/books.Posted");
     t.deepEqual(
       entries.map(({ index }: { index: number }) => index),
-      site.postings.map(({ index }) => index),
+      [...site.postings.map(({ index }) => index), Number(/index (\d+)/.exec(untouched.stdout)?.[1])],
     );
     t.notRegex((await juno(0, "status", "--dir", at(site, ""))).stdout, /gateway: lacks/);
   },
@@ -141,3 +160,51 @@ test.serial("a gateway that prunes keeps its postings with their times, also whe
   await startGateway(site);
   t.true(await hasStatement(site));
 });
+
+test.serial(
+  "after a recovery from a gateway, its folder gives the past to another gateway and to an auditor",
+  async (t) => {
+    const site = await openSite(t, [{}]);
+    await startGateway(site);
+    await post(site, "2016-01-01");
+    await juno(0, "keys", "rotate", "node0", "--dir", at(site, ""));
+    await post(site, "2016-02-01");
+    t.true(await hasAll(site));
+    const savedChanges = (data: string): string[] => globSync(join(data, "history/*/changes.json"));
+    await eventually("the saved change", async () => savedChanges(at(site, "gateway/data"))[0]);
+    await stopGateway(site);
+    await site.cluster.end(0, "SIGTERM");
+    await recover(site, at(site, "gateway"));
+    startNode(site);
+    await startGateway(site);
+    await post(site, "2016-03-01");
+    t.true(await hasAll(site));
+    await stopGateway(site);
+
+    const { genesis, gateway: config } = site.cluster.layout;
+    const auditor = spawn(process.execPath, [
+      junoEntry,
+      "gateway",
+      "offline",
+      at(site, "gateway"),
+      "--genesis",
+      genesis,
+    ]);
+    t.teardown(() => void auditor.kill());
+    auditor.stderr.on("data", (text) => t.log(String(text)));
+    t.true(
+      await hasAll(site, String(await Promise.race([once(auditor.stdout, "data"), once(auditor, "exit")])).trim()),
+    );
+
+    const copy = join(site.root, "copy");
+    renameSync(at(site, "gateway/data"), copy);
+    await startGateway(site);
+    t.false(await hasStatement(site));
+    await juno(0, "gateway", "import", copy, "--config", config);
+    t.true(await hasAll(site));
+    await stopGateway(site);
+
+    for (const path of [...savedChanges(copy), at(site, "gateway/data")]) rmSync(path, { recursive: true });
+    t.regex((await juno(1, "gateway", "import", copy, "--config", config)).stderr, /no certificate proves/);
+  },
+);

@@ -221,8 +221,17 @@ export async function hasStatement(
 export async function receipts(site: Site, url: string | undefined = site.gateway?.url): Promise<string[]> {
   const found: string[] = [];
   for (const { index, ref, genesis } of site.postings) {
-    const { status, headers: _, ...receipt } = await settled(`${url}/v1/entries/${index}/receipt`);
+    // The posting went straight to the nodes, and a gateway answers 404 until it hears of the entry.
+    const {
+      status,
+      headers: _,
+      ...receipt
+    } = await eventually(`entry ${index} at the gateway`, async () => {
+      const answer = await settled(`${url}/v1/entries/${index}/receipt`);
+      return answer.status === 404 ? undefined : answer;
+    });
     if (status === 410) continue;
+    assert.equal(status, 200, receipt.detail);
     const { isResultProved, call, text, changes, time } = accepted(
       checkReceipt(JSON.parse(readFileSync(genesis, "utf8")), receipt),
     );

@@ -48,6 +48,8 @@ export type Behaviour = {
   readonly options?: Partial<Options>;
   /** Some seeds have a lossy, slow network; false where times are measured. */
   readonly weather?: boolean;
+  /** The lie needs votes that reach followers, so some nodes keep voting to all where the others vote through the leader. */
+  readonly needsDirectVotes?: boolean;
   /** Lies that have to be told in at least one run, not in each. */
   readonly somewhere?: readonly string[];
   /** Ed25519 in place of ideal signatures. */

@@ -15,7 +15,7 @@ import type { Limits } from "./behaviour.ts";
 export type Entrance = {
   readonly receiver: receiver.State;
   /** Messages that the receiver accepted and passed on. */
-  readonly passed: readonly Post[];
+  readonly passed: Post[];
   readonly stats: () => ListenerStats;
   /** How many moments of 20 ms have passed for the receiver, which are shorter here. */
   readonly moments: () => number;

@@ -82,10 +82,11 @@ export function prepare(
   };
   const adversary = adversaryOf({ ...row, lie: observed }, nodes, tell);
   const rough = row.weather !== false && seed % 2 === 0 ? weather : {};
+  const throughLeader = [1, 2].includes(seed % 4) ? "none" : row.needsDirectVotes ? "mixed" : "all";
   const run: Run = {
     seed,
     tape: startingTogether(seededTape(seed, false)),
-    options: { ...base, ...rough, ...row.options, nodes },
+    options: { ...base, ...rough, throughLeader, ...row.options, nodes },
     adversary,
     watch: [story.watch],
     ...(row.realKeys === true && engine !== undefined ? { crypto: realCrypto(engine) } : {}),

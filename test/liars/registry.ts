@@ -13,11 +13,13 @@ import { memory } from "./rows/memory.ts";
 import { slowLeaders } from "./rows/slow-leaders.ts";
 import { voters } from "./rows/voters.ts";
 import { waiting } from "./rows/waiting.ts";
+import { withheldCertificates } from "./rows/withheld-certificates.ts";
 
 export const rows: readonly Row[] = [
   ...leaders,
   ...slowLeaders,
   ...hiddenDelays,
+  ...withheldCertificates,
   ...voters,
   ...forgers,
   ...clients,

@@ -14,19 +14,19 @@ export type Result = {
 };
 
 /**
- * Seeds of the quick form, by size of the cluster: odd ones have a calm network, even ones a rough one. The long form runs every size on
- * both.
+ * Seeds of the tests, by size of the cluster: odd ones have a calm network, even ones a rough one. In each four seeds, the last two
+ * vote through the leader. The quick tier runs only the first seed of each size.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
-  [4, [1]],
-  [7, [2]],
+  [4, [1, 4]],
+  [7, [2, 3]],
 ]);
 
 /** These rows take long and tell all their lies among four nodes, so the quick form runs only that size. */
 const longRows = ["B06", "B06d", "B06p", "B34", "A17", "A18", "A21", "A22", "A23"];
 
 function quickSeeds({ id }: Row, nodes: number): readonly number[] {
-  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []);
+  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []).slice(0, 1);
 }
 
 let engine: Promise<Engine> | undefined;

@@ -3,7 +3,9 @@
  * A message, once sent, may arrive at any time, any number of times, or never, so what was sent is a set that only grows; and a
  * certificate exists as soon as enough honest nodes have signed for it, since the liar signs whatever is missing.
  */
+
 import { createBacklog } from "../../consensus/pacing/backlog.ts";
+import { createRounds } from "../../consensus/pacing/round-time.ts";
 import { createTurns, restoreLine, type Turns, waitingLines } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
@@ -247,6 +249,7 @@ export function cloneCore(core: State): State {
   return {
     ...core,
     sync: { ...core.sync },
+    rounds: createRounds(),
     endedTerms: { planned: 0, failed: 0 },
     pool: { ...pool, clients, turns: copyTurns(pool.turns) },
     backlog: createBacklog(),

@@ -2,10 +2,11 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
 import { faultyRules } from "../chaos/faulty-rules.ts";
+import * as batchSizes from "../sim/batch-sizes.ts";
 import { runBusy } from "./busy-run.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { type Hunted, hunt, runOf, seedsFrom } from "./hunt.ts";
-import { soundSimulator } from "./load-mutant.ts";
+import { importWith, soundSimulator } from "./load-mutant.ts";
 import { mutated } from "./mutant.ts";
 import { readResults, readTable, renderTable, writeResults } from "./results.ts";
 
@@ -35,6 +36,16 @@ test("clients of a busy cluster stay with the leader, and ask spare validators a
   t.is(runBusy(), undefined);
 });
 
+test("the threshold of the batching rule alone decides the size of batches", async (t) => {
+  const edit = { file: "consensus/pacing/batching.ts", find: "batchCommandsMax / 2", replace: "16" };
+  const edited = await importWith<typeof batchSizes>(
+    { name: "batches-of-16", breaks: "", ...edit },
+    "test/sim/batch-sizes.ts",
+  );
+  t.true(batchSizes.medianBatch() > 30);
+  t.true([16, 17].includes(edited.medianBatch()));
+});
+
 test("commands repeated with the second form of their signature take effect once", async (t) => {
   const simulate = await soundSimulator();
   const mutant = allMutants.find(({ malleable }) => malleable === true);
@@ -49,7 +60,7 @@ test("a follower that holds a liar's repeats of committed commands agrees with t
   const simulate = await soundSimulator();
   const mutant = allMutants.find(({ name }) => name === "answers-itself");
   if (mutant === undefined) throw new Error("no such mutant");
-  t.is(simulate(runOf(mutant, 70)).failure?.message, undefined);
+  t.is(simulate(runOf({ ...mutant, options: {} }, 70)).failure?.message, undefined);
 });
 
 for (const mutant of allMutants) {

@@ -196,16 +196,19 @@ await ledger.close();
   });
 });
 
-test.serial("runs a program that esbuild has bundled", async (t) => {
-  const contents = `import { connect } from "juno-bft";
-const ledger = await connect("juno-data/client1/config.toml");
-console.log((await ledger.send("CreateAccount Bundled")).text);
-await ledger.close();`;
-  const outfile = join(folder, "bundled/program.mjs");
-  await build({ stdin: { contents, resolveDir: folder }, bundle: true, platform: "node", format: "esm", outfile });
-  const { stdout } = await execute(process.execPath, [outfile], { cwd: reader.folder, env, timeout: 120_000 });
-  t.is(stdout, 'Created Account: "Bundled"\n');
-});
+for (const format of ["esm", "cjs"] as const) {
+  test.serial(`runs a program that esbuild has bundled as ${format}`, async (t) => {
+    const contents = `import { connect } from "juno-bft";
+connect("juno-data/client1/config.toml").then(async (ledger) => {
+  console.log((await ledger.send("CreateAccount ${format}")).text);
+  await ledger.close();
+});`;
+    const outfile = join(folder, "bundled", format === "esm" ? "program.mjs" : "program.cjs");
+    await build({ stdin: { contents, resolveDir: folder }, bundle: true, platform: "node", format, outfile });
+    const { stdout } = await execute(process.execPath, [outfile], { cwd: reader.folder, env, timeout: 120_000 });
+    t.is(stdout, `Created Account: "${format}"\n`);
+  });
+}
 
 test.serial(
   "type-checks programs in strict TypeScript, and refuses a call that does not fit the contract",
@@ -288,7 +291,7 @@ test.serial("measures the running cluster once it may, and draws once the packag
   t.regex(asked.message, /This writes to the ledger .*\n.*bench\/accounts.*\n.* 11 accounts [\s\S]*Nothing was sent/);
   const { stdout, stderr } = await juno(...line, "--yes", "--out", "figures");
   t.regex(stdout, /^rate, money, sending singles +[\d,.]+ /m);
-  const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*)/.exec(stderr) ?? [];
+  const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*?)(?: --prefix .*)?$/m.exec(stderr) ?? [];
   t.false(existsSync(join(reader.folder, "figures/cluster.svg")));
   for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
   await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
@@ -353,7 +356,7 @@ function newcomer(t: ExecutionContext, name: string): Reader {
   symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
   const adapt = (command: string) =>
     command
-      .replace("npm run juno --", "npx juno")
+      .replace("./scripts/juno.sh", "npx juno")
       .replace("npx node", "node")
       .replace("npx esbuild", `"${join(import.meta.dirname, "../../node_modules/.bin/esbuild")}"`)
       .replace(" examples/", " node_modules/juno-bft/examples/")
@@ -374,15 +377,11 @@ withCurl("runs the commands of getting started (needs curl)", async (t) => {
   t.deepEqual(await stopAll(person), [0]);
 });
 
-test.serial("runs the README's contract, application and books", async (t) => {
+test.serial("runs the README's contract", async (t) => {
   const [person, page] = [newcomer(t, "readme"), join(own, "README.md")];
-  const [pay = "", counter = ""] = blocksOf(page, "js");
+  const [pay = ""] = blocksOf(page, "js");
   writeFileSync(join(person.folder, "pay.mjs"), pay);
-  writeFileSync(join(person.folder, "counter.mjs"), counter);
   await follow(t, person, blocksOf(page, "console"));
-  t.like(await checkApplication(join(person.folder, "counter.mjs"), ["increment", "", "increment"], [""]), {
-    ok: true,
-  });
 });
 
 test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
@@ -402,7 +401,9 @@ test.serial("keeps books from an empty folder to a verified receipt, and starts 
 test.serial("runs its own state machine from an empty folder to a verified receipt", async (t) => {
   const [author, page] = [newcomer(t, "store"), join(own, "docs/clients/state-machine.md")];
   const at = (file: string) => join(author.folder, file);
-  const [change = "", check = ""] = blocksOf(page, "js");
+  const [counter = "", change = "", check = ""] = blocksOf(page, "js");
+  writeFileSync(at("counter.mjs"), counter);
+  t.like(await checkApplication(at("counter.mjs"), ["increment", "", "increment"], [""]), { ok: true });
   writeFileSync(at("change.mjs"), change);
   writeFileSync(at("check.mjs"), check);
   const next = `${readFileSync(join(own, "examples/key-value/store.mjs"))}\nexport const version = 2;`;

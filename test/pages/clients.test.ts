@@ -2,7 +2,7 @@
  * Follows the pages for clients and the references of books and HTTP, with the shop's cluster. test/package/package.test.ts follows the
  * pages that begin with an empty folder.
  */
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
@@ -35,6 +35,7 @@ const blocks = (page: string, heading?: string, language = "console") =>
   blocksOf(join(checkout, `docs/${page}.md`), language, heading);
 const program = (page: string, heading: string, language: string) =>
   reader.adapt(blocks(page, heading, language).join(""));
+const example = (file: string) => reader.adapt(readFileSync(join(checkout, "examples/http", file), "utf8"));
 /** The first command under a heading, for a test that looks at its output. */
 const command = (page: string, heading: string) => /^\$ (.*)/.exec(blocks(page, heading).join(""))?.[1] ?? "";
 
@@ -88,12 +89,12 @@ needing("curl")("HTTP: sends, repeats, reads and follows (needs curl)", async (t
 needing("python3")("HTTP: the programs in Python (needs python3)", async (t) => {
   save("send.py", program("clients/http", "Programs", "python"));
   t.is(await run(reader, "python3 send.py"), 'Created Account: "Python"\n');
-  save("follow.py", program("clients/http", "Follow the log", "python"));
+  save("follow.py", example("follow.py"));
   await untilPrinted(t, "python3 follow.py", /^\d+ CreateAccount Python$/m);
 });
 
 needing("go")("HTTP: the program in Go (needs go)", async (t) => {
-  save("main.go", program("clients/http", "Programs", "go"));
+  save("main.go", example("main.go"));
   // With the user's own cache, Go need not compile its standard library again.
   await run({ ...reader, env: process.env }, "go build main.go");
   await untilPrinted(t, "./main", /^\d+ CreateAccount Go$/m);
@@ -198,7 +199,7 @@ test.serial("books: checks a bank's export, imports a FEC, and undoes an import"
 
   save("postings.csv", "reference,date,from,to,amount\nINV-1,2026-02-03,Sales,Till,5\n");
   const imported = await ask(reader, "books", "import", "trade", join(reader.folder, "postings.csv"));
-  actual.set("120-450", /--entries (\S+)/.exec(imported)?.[1] ?? "");
+  actual.set("120-450 --postings 328", /--entries (\S+ --postings \d+)/.exec(imported)?.[1] ?? "");
   await follow(t, reader, blocks(page, "Undoing an import"));
   t.regex(await balances(), /^Till,0\.00$/m);
 });

@@ -18,6 +18,7 @@ const followedWhole = [
 ];
 
 const exceptions = {
+  "README.md: # Juno": "a list of commands that take minutes; test/e2e runs their verbs in small sizes",
   "docs/clients/deals.md: Two gateways":
     "the test uses the cluster that the same `juno up` has started for another page",
   "docs/getting-started.md: Install": "the path is a placeholder; install.test.ts installs from a git URL",
@@ -28,7 +29,7 @@ const tests = globSync("test/**/*.test.ts", { cwd: root })
   .map(read)
   .filter((source) => /\bfollow(Section)?\(/.test(source));
 const codeBlock = /^```\w*\n[\s\S]*?^```|(?<=\n\n)( {4}.*\n)+/gm;
-const command = /(^|\|) *(\$ )?(\w+=\S+ )*(npx |npm run (--silent )?)?(juno|curl) /m;
+const command = /(^|\|) *(\$ )?(\w+=\S+ )*(npx |npm run (--silent )?)?(juno|\.\/scripts\/juno\.sh|curl) /m;
 
 function isFollowed(page: string, heading: string): boolean {
   const name = new RegExp(`["/]${basename(page, ".md")}(\\.md)?"`);

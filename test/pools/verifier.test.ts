@@ -1,5 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { platform } from "node:os";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import test from "ava";
 import { engineNames, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
@@ -164,7 +163,7 @@ test("close finishes what was taken and takes no more", async (t) => {
   t.throws(() => own.verifySync(batch), { message: "verifier is closed" });
 });
 
-const testThreads = platform() === "linux" ? test : test.skip;
+const testThreads = existsSync("/proc/self/task") ? test : test.skip;
 testThreads("threads bear the pool's name, and none is left after close (thread names need Linux)", async (t) => {
   const named = (): number => readdirSync("/proc/self/task").filter((id) => nameOf(id).startsWith("t/names-")).length;
   const pool = await startPiscinaVerifier({ engine: "sodium", threads: 3, name: "t/names" });

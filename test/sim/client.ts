@@ -9,6 +9,7 @@ import { createJob, type Job, type SignedCommand } from "../../client/core/comma
 import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import type { Agreement } from "../../client/core/matching.ts";
 import { type Effect, type Event, tickMs } from "../../client/core/protocol.ts";
+import { type Answer, createQuery, type Query } from "../../client/core/queries.ts";
 import { createState, type Limits, type State } from "../../client/core/state.ts";
 import { step } from "../../client/core/step.ts";
 import { helloIdOf } from "../../wire/answer-tree.ts";
@@ -46,6 +47,7 @@ export type Client = Parts & {
   readonly jobs: Map<Job, readonly Wish[]>;
   /** Its disk: the wishes without an end, each with its last durable envelope. */
   readonly open: Map<Wish, SignedCommand | undefined>;
+  readonly queries: Map<Query, (answer: Answer) => void>;
   isTicking: boolean;
 };
 
@@ -58,7 +60,16 @@ export function createClient(parts: Parts): Client {
   const seed = seedFor(clientName(id));
   const identity = createIdentity(members.cluster, id, members.hash, (message) => crypto.engine.sign(message, seed));
   const core = createCore(parts, identity);
-  return { ...parts, identity, core, dialed: new Set(nodes), jobs: new Map(), open: new Map(), isTicking: false };
+  return {
+    ...parts,
+    identity,
+    core,
+    dialed: new Set(nodes),
+    jobs: new Map(),
+    open: new Map(),
+    queries: new Map(),
+    isTicking: false,
+  };
 }
 
 function createCore(parts: Parts, identity: Identity): State {
@@ -83,11 +94,18 @@ export function sendWishes(client: Client, wishes: readonly Wish[], batched: boo
   handle(client, { kind: "start", job });
 }
 
+export function ask(client: Client, question: Uint8Array, onAnswer: (answer: Answer) => void): void {
+  const query = createQuery(question);
+  client.queries.set(query, onAnswer);
+  handle(client, { kind: "ask", query });
+}
+
 /** The process is killed and starts without connections. It sends what it has recorded again, and signs the rest. */
 export function restart(client: Client): void {
   client.core = createCore(client, client.identity);
   client.dialed = new Set(client.nodes);
   client.jobs.clear();
+  client.queries.clear();
   for (const [wish, signed] of [...client.open]) {
     if (signed === undefined) sendWishes(client, [wish], false);
     else {
@@ -123,7 +141,7 @@ function handle(client: Client, event: Event): void {
 /** An idle client gets no ticks: they would be a large part of a run's events. */
 function keepTicking(client: Client): void {
   if (client.isTicking) return;
-  if (client.open.size === 0) {
+  if (client.open.size + client.queries.size === 0) {
     client.core.tickedAt = undefined;
     return;
   }
@@ -174,8 +192,12 @@ function carryOut(client: Client, effect: Effect, isSending: boolean): void {
     }
     case "conflict":
       throw new Error(effect.reason);
-    case "arrived":
     case "answered":
+      client.queries.get(effect.query)?.(effect.answer);
+      client.queries.delete(effect.query);
+      return;
+    case "replaced":
+    case "arrived":
     case "confirmed":
       return;
     default:

@@ -3,8 +3,10 @@
  * leader. Clients use the real client's core.
  */
 
+import type { Entrance } from "../../actors/receiver/admission.ts";
 import type { Members } from "../../actors/receiver/members.ts";
 import { scaledLimits } from "../../client/client.ts";
+import { chooseVoting } from "../../cluster/node/choose-voting.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
@@ -16,9 +18,10 @@ import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { createDisk } from "./disk.ts";
 import { type NarrowLink, narrowLink } from "./narrow-link.ts";
+import { addInput, costsMs, createThread, paceOn, sendOut, spend, type Thread } from "./processors.ts";
 import { randomBy } from "./random.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
-import { boot, createNode, deliverFrame, type SimNode, type Surroundings } from "./sim-node.ts";
+import { boot, createNode, deliverFrame, postNow, type SimNode, type Surroundings } from "./sim-node.ts";
 
 type Falsify = (body: Body) => Body | undefined;
 
@@ -39,6 +42,11 @@ export type ClosedLoopClusterOptions = {
   /** Between any two members. Default: 1. */
   readonly roundTripMs?: number;
   readonly timeoutScale?: number;
+  readonly fairnessTimeoutMs?: number;
+  /** Default: as in real nodes. */
+  readonly votesThroughLeader?: boolean;
+  /** All nodes share these, and pay for frames, signatures and syncs. Without them, only checking and applying commands takes time. */
+  readonly processors?: { readonly count: number; readonly slowness: number };
   /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
   readonly isForgiving?: boolean;
 };
@@ -54,6 +62,8 @@ export type ClosedLoopCluster = {
     batched: boolean,
     onEnd?: (position: number, index: number) => void,
   ) => void;
+  readonly clients: readonly Client[];
+  readonly nodes: readonly SimNode[];
   readonly after: Schedule["after"];
   readonly corrupt: (node: number, hold: Hold) => void;
   /** The most terms that any node has seen end, by a planned hand-over and otherwise. */
@@ -71,6 +81,8 @@ export type ClosedLoopCluster = {
   readonly falsify: (node: number, change: Falsify | undefined) => void;
   /** The highest term of any node. */
   readonly term: () => number;
+  /** Frames that all nodes have received. */
+  readonly frames: () => Readonly<Record<Entrance, number>>;
 };
 
 /** Milliseconds of a verifier's thread for one signature. */
@@ -78,12 +90,12 @@ const checkMs = 0.02;
 /** The connection of client 0 to each node; peers' are numbered from 1. */
 const firstConnection = 100;
 
-const coreOf = ({ timeoutScale = 1 }: ClosedLoopClusterOptions): Surroundings["core"] => ({
+const coreOf = ({ timeoutScale = 1, fairnessTimeoutMs = 15_000 }: ClosedLoopClusterOptions): Surroundings["core"] => ({
   heartbeatTicks: 10,
   electionTimeoutTicksMin: 100 * timeoutScale,
   electionTimeoutTicksMax: 200 * timeoutScale,
   candidateDelayTicks: 5 * timeoutScale,
-  fairnessTimeoutTicks: 1500 * timeoutScale,
+  fairnessTimeoutTicks: (fairnessTimeoutMs / 10) * timeoutScale,
   windowBatches: 4,
   batchDelayTicks: 2,
   batchCommandsMax: 2000,
@@ -104,6 +116,9 @@ type State = {
   readonly options: ClosedLoopClusterOptions;
   /** By node. */
   readonly links: readonly { readonly up: NarrowLink; readonly down: NarrowLink }[];
+  /** By node; empty without `processors`. */
+  readonly threads: readonly Thread[];
+  readonly frames: Record<Entrance, number>;
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
@@ -132,16 +147,20 @@ export function createClosedLoopCluster(
     holds: new Map(),
     options,
     links: nodes.map(() => ({ up: link(), down: link() })),
+    threads: threadsOf(nodes, schedule, options),
+    frames: { client: 0, peer: 0 },
   };
 
   const around = surroundingsOf(state, apply);
   for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
   for (let id = 0; id < clientCount; id++) addClient(state, id as ClientId);
-  until(state, () => leaderOf(state) >= 0, 10_000);
+  until(state, () => leaderOf(state) >= 0, 60_000);
 
   return {
     now: schedule.now,
     send: (...parameters) => send(state, ...parameters),
+    clients,
+    nodes,
     after: schedule.after,
     corrupt: (node, hold) => void state.holds.set(node, hold),
     ended: () => {
@@ -155,8 +174,27 @@ export function createClosedLoopCluster(
     falsify: (node, change) => void state.liars.set(node, change),
     until: (condition, withinMs) => until(state, condition, withinMs),
     leader: () => leaderOf(state),
+    frames: () => ({ ...state.frames }),
     term: () => Math.max(...nodes.map(({ actors }) => actors?.consensus.core.term ?? 0)),
   };
+}
+
+function threadsOf(nodes: readonly SimNode[], schedule: Schedule, { processors }: ClosedLoopClusterOptions): Thread[] {
+  if (processors === undefined) return [];
+  const shared = { schedule, slowness: processors.slowness, free: processors.count, waiting: [] };
+  return nodes.map((node) => createThread(shared, () => postNow(node, { to: "receiver", mail: { kind: "drained" } })));
+}
+
+function enterNode(state: State, id: number, entrance: Entrance, connection: number, frame: Uint8Array): void {
+  const node = state.nodes[id] as SimNode;
+  const thread = state.threads[id];
+  state.frames[entrance]++;
+  if (thread === undefined) deliverFrame(node, entrance, connection, frame);
+  else
+    addInput(thread, () => {
+      spend(thread, costsMs.frameIn);
+      deliverFrame(node, entrance, connection, frame, entrance === "client");
+    });
 }
 
 function addClient(state: State, id: ClientId): void {
@@ -171,29 +209,32 @@ function addClient(state: State, id: ClientId): void {
 }
 
 function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): Surroundings {
-  const { crypto, members, schedule } = state;
+  const { crypto, members, schedule, threads } = state;
+  const nodes = members.validators.size;
+  const from = chooseVoting("auto", { nodes, processors: state.options.processors?.count ?? nodes });
+  const { votesThroughLeader = from > 0 && nodes >= from } = state.options;
   return {
-    paceOf: () => inOrder(schedule),
+    paceOf: ({ id }) => (threads[id] === undefined ? inOrder(schedule) : paceOn(threads[id])),
     random: randomBy(() => 2 ** 31),
     crypto,
     members,
     tickMs: 10,
     core: coreOf(state.options),
     chunkCommandsMax: 2000,
+    throughLeader: votesThroughLeader ? [...members.validators.keys()] : [],
     load: {
       commandsWaitingMax: 20_000,
       bounds: wireBounds,
       check: checkMs,
       apply,
+      onWork: ({ id }, work) => threads[id] && spend(threads[id], costsMs[work]),
     },
     clock: rightClocks(schedule.now).read,
     remember: (durable) => durable,
     transmit: (from, to, frame) => {
       const copy = frame.slice();
       const arrive = () =>
-        hold(state, to, "in", { node: from }, copy, () =>
-          deliverFrame(state.nodes[to] as SimNode, "peer", from + 1, copy),
-        );
+        hold(state, to, "in", { node: from }, copy, () => enterNode(state, to, "peer", from + 1, copy));
       hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive));
     },
     reply: (from, connection, frame) => {
@@ -228,7 +269,7 @@ function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Ar
 
 /** Takes a frame through the links of both ends. Clients are numbered from `firstConnection`, and their links have no limit. */
 function carry(
-  { links, wires, options: { roundTripMs = 1 } }: State,
+  { links, wires, threads, options: { roundTripMs = 1 } }: State,
   from: number,
   to: number,
   frame: Uint8Array,
@@ -237,8 +278,9 @@ function carry(
   const [up, down] = [links[from]?.up, links[to]?.down];
   const travel = (): void =>
     wires(`${from} to ${to}`, roundTripMs / 2, down ? () => down(from, frame.length, arrive) : arrive);
-  if (up === undefined) travel();
-  else up(to, frame.length, travel);
+  const leave = up === undefined ? travel : () => up(to, frame.length, travel);
+  if (threads[from] === undefined) leave();
+  else sendOut(threads[from], leave);
 }
 
 function hold(
@@ -257,7 +299,7 @@ function hold(
 }
 
 function fromClient(state: State, client: number, node: number, frame: Uint8Array): void {
-  const deliver = () => deliverFrame(state.nodes[node] as SimNode, "client", firstConnection + client, frame);
+  const deliver = () => enterNode(state, node, "client", firstConnection + client, frame);
   carry(state, firstConnection + client, node, frame, () => hold(state, node, "in", { client }, frame, deliver));
 }
 

@@ -4,9 +4,11 @@ import { type ClosedLoopClusterOptions, createClosedLoopCluster } from "./closed
 import { applyMs, heavyCall, sendSteadily } from "./worst-leader.ts";
 
 const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
+/** A busy cluster then hands over every few seconds, instead of once a minute. */
+const impatient = { fairnessTimeoutMs: 250 };
 
 test("slow commands at the leader, and one more at the followers, cause hand-overs and no failure", (t) => {
-  const cluster = createClosedLoopCluster(1, applyMs);
+  const cluster = createClosedLoopCluster(1, applyMs, impatient);
   const [leader, startMs] = [cluster.leader(), cluster.now()];
   const indices: number[] = [];
   cluster.send(0, leader, Array(700).fill(heavyCall), true, (position, index) => {
@@ -26,7 +28,7 @@ test("slow commands at the leader, and one more at the followers, cause hand-ove
 });
 
 test("the commands of a flood that is longer than the client's window keep their order", (t) => {
-  const cluster = createClosedLoopCluster(1, () => 1);
+  const cluster = createClosedLoopCluster(1, () => 1, impatient);
   const indices: number[] = [];
   cluster.send(0, undefined, Array(10_000).fill(transfer), true, (position, index) => {
     indices[position] = index;
@@ -57,8 +59,8 @@ function floodOf(clients: number, payload: Uint8Array, options: ClosedLoopCluste
 }
 
 const floods: readonly (readonly [string, number[], Uint8Array, ClosedLoopClusterOptions, number])[] = [
-  ["with 4 nodes", [48], heavyCall, {}, 2],
-  ["with 16 nodes", [32], heavyCall, { nodes: 16 }, 2],
+  ["with 4 nodes", [48], heavyCall, impatient, 2],
+  ["with 16 nodes", [32], heavyCall, { ...impatient, nodes: 16 }, 2],
   // These clients finish in waves, each of which is a tenth of a run. So one run alone is too coarse.
   ["at 5 Mbit/s from about 256 keys", [250, 256, 262], new Uint8Array(200).fill(32), { linkBitsPerSecond: 5e6 }, 0],
 ];

@@ -93,6 +93,8 @@ function handle<Name extends ActorName>(life: Life, actor: Name, mail: Mailbox[N
   const { node, around } = life;
   around.onMoment?.(node, "before", actor, mail);
   if (!isAlive(life) || node.actors === undefined) return [];
+  if (actor === "log" && mail.kind === "drained" && node.actors.log.writes.length > 0)
+    around.load?.onWork(node, "sync");
   try {
     return receiveBy(node.actors, { to: actor, mail } as Post);
   } catch (error) {

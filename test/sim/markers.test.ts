@@ -27,7 +27,7 @@ const formerOnly = {
 
 /** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
-const pruningSeeds = [1006, 1143];
+const pruningSeeds = [1, 1006, 1143];
 
 /** Long runs in which few nodes see each certificate, so that locks are left behind. */
 const lossy: Options = {
@@ -44,7 +44,7 @@ const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [12, 25, 63, 92, 124];
+const lossyChangingSeeds = [12, 25, 43, 63, 92, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [

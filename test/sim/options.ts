@@ -20,6 +20,8 @@ export type Options = {
   readonly windowBatches: number;
   readonly batchCommandsMax: number;
   readonly chunkCommandsMax: number;
+  /** The nodes that vote through the leader. In a mixed cluster, each third one votes to all, as version 0.5 does. */
+  readonly throughLeader: "none" | "all" | "mixed";
 
   /** Bytes of commands that an applier may have; more wait on the disk. Default: as in real nodes, which no run reaches. */
   readonly applierBytesMax?: number;
@@ -159,6 +161,7 @@ export const calm: Options = {
   windowBatches: 3,
   batchCommandsMax: 4,
   chunkCommandsMax: 5,
+  throughLeader: "none",
   loss: 0,
   distanceMs: 0.1,
   delayMs: 1,
@@ -282,7 +285,8 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     batches: maybe(from(1, 2)),
     ...(choose.chance(0.4) && orderly),
   };
-  return { ...drawn, ...catchingUp, processEnds, ...ofClients, ...ofTime, ...inOrder, ...given };
+  const throughLeader = choose.pick(["none", "all", "none", "all", "mixed"] as const);
+  return { ...drawn, throughLeader, ...catchingUp, processEnds, ...ofClients, ...ofTime, ...inOrder, ...given };
 }
 
 /** The conditions under which the commands of a client have to keep their order, if nobody lies. */
@@ -298,6 +302,7 @@ export const orderly = {
 /** Variants of a run's options with one fault less each, for the shrinker. */
 export function milder(options: Options): Options[] {
   const off: Partial<Options>[] = [
+    { throughLeader: "none" },
     { loss: 0 },
     { delayMs: calm.delayMs },
     { heavyTail: 0 },

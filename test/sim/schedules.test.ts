@@ -9,8 +9,8 @@ import type { Invariant } from "./world.ts";
 const count = cases(isSlowTier ? 25 : 12);
 
 test(`${count} schedules keep every invariant and heal`, async (t) => {
-  // Seed 100 runs on real signatures. Few seeds reach a `tooOld` answer; 133 does.
-  const reports = [...(await runSchedules(100, 1)), ...(await runSchedules(127, count - 1))];
+  // Seed 100 runs on real signatures. Few seeds reach a `tooOld` answer; 150 does.
+  const reports = [...(await runSchedules(100, 1)), ...(await runSchedules(140, count - 1))];
   // The faults really happened: a simulator without them would keep every invariant too.
   t.true(sum(reports, (report) => report.faults.crashes) > 2.4 * count);
   t.true(sum(reports, (report) => report.network.lost ?? 0) > 16 * count);

@@ -68,6 +68,8 @@ export type Surroundings = {
   /** Of consensus: what the schedule or the story sets. */
   readonly core: Pick<CoreConfig, TimingOrSize>;
   readonly chunkCommandsMax: number;
+  /** The nodes that vote through the leader. Each node knows that from its start, as if all had greeted it. */
+  readonly throughLeader?: readonly NodeId[];
   /** A cluster under load: as large as real ones, with threads that take virtual time. */
   readonly load?: Load;
   /** Entries between two checkpoints that validators report; without it they report none. */
@@ -104,6 +106,8 @@ export type Load = {
   /** Virtual milliseconds of the verifier's thread for a signature, and of the applier's for a command. */
   readonly check: number;
   readonly apply: (payload: Uint8Array) => number;
+  /** Called for each single signature and each sync. */
+  readonly onWork: (node: SimNode, work: "sign" | "check" | "sync") => void;
 };
 
 type TimingOrSize =
@@ -145,6 +149,8 @@ export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array
     deliver(life, "consensus", { kind: "restored", clients: windows });
   }
   if (commit !== undefined && commit.index > restoredIndex) replay(life, restoredIndex, commit.index);
+  for (const peer of around.throughLeader ?? [])
+    if (peer !== node.id) deliver(life, "consensus", { kind: "greeted", node: peer, throughLeaderFrom: 1 });
   later(life, "clock", around.random.next() * around.tickMs, () => tick(life));
   lives.set(node, life);
   report(life);
@@ -170,11 +176,17 @@ function tick(life: Life): void {
   later(life, "clock", tickMs * (0.9 + 0.2 * random.next()), () => tick(life));
 }
 
-export function deliverFrame(node: SimNode, entrance: "peer" | "client", connection: number, frame: Uint8Array): void {
+export function deliverFrame(
+  node: SimNode,
+  entrance: "peer" | "client",
+  connection: number,
+  frame: Uint8Array,
+  hasMore = false,
+): void {
   const life = lifeOf(node);
   if (life === undefined) return;
   if (entrance === "peer") beginIntervalLater(life);
-  deliver(life, "receiver", { kind: "frame", entrance, connection, frame });
+  deliver(life, "receiver", { kind: "frame", entrance, connection, frame, ...(hasMore && { more: true }) });
 }
 
 /** A connection to the node has ended. */

@@ -190,6 +190,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     members: stage.members,
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
+    throughLeader: throughLeaderIn(stage),
     chunkCommandsMax: stage.options.chunkCommandsMax,
     ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.options.checkpointEvery } : {}),
     ...(stage.options.expiryEntries > 0 && { expiry: { entries: stage.options.expiryEntries, sharedRequests: 24 } }),
@@ -246,6 +247,11 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
       stage.schedule.after(200, () => (node.actors === undefined ? start(stage, node) : undefined));
     },
   };
+}
+
+function throughLeaderIn({ nodes, options: { throughLeader } }: Stage): NodeId[] {
+  if (throughLeader === "none") return [];
+  return nodes.map(({ id }) => id).filter((id) => throughLeader === "all" || id % 3 !== 2);
 }
 
 function coreOf(options: Options): Surroundings["core"] {

@@ -76,7 +76,10 @@ function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): rec
       checksHereMax: around.random.between(0, 4),
     },
     {
-      checkHere: ({ signature, message, key }) => engine.verify(signature, message, key),
+      checkHere: ({ signature, message, key }) => {
+        around.load?.onWork(node, "check");
+        return engine.verify(signature, message, key);
+      },
       verify: (task, batch) => verify(life, task, batch),
       reply: (connection, frame) => around.reply(node.id, connection, frame),
       later: () => beginIntervalLater(life),
@@ -105,6 +108,7 @@ function startConsensus({ node, around }: Life, durable: Durable): consensus.Sta
       core: {
         ...around.core,
         self: node.id,
+        throughLeaderFrom: around.throughLeader?.includes(node.id) ? 1 : 0,
         batchBytesMax: 64 * 1024,
         bounds: load?.bounds ?? simBounds,
         hash: sha256,
@@ -166,6 +170,7 @@ function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): send
     {
       sign: (input, ...messages) => {
         if (isAlive(life)) for (const signed of messages) around.onSign(node, signed);
+        around.load?.onWork(node, "sign");
         return around.crypto.engine.sign(input, secretSeed);
       },
       // A crash may have come after an earlier frame of the same message.

@@ -1,7 +1,7 @@
 /** The promise of docs/internals/consensus.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { cases, searchSeed } from "../search-size.ts";
-import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
+import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
 import { describeWorst, play, type Strategy, searchWorst } from "./worst-leader.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -18,7 +18,23 @@ const replaced: Readonly<Record<string, Strategy>> = {
     ...{ "entries to 2": never, "commitVote to 1": never, "commitVote to 2": never, answers: never },
     ...forAll("syncResponse to", never),
   },
+  "withholds all certificates": {
+    votesThroughLeader: 1,
+    ...forAll("replication certificate to", never),
+    ...forAll("commit certificate to", never),
+  },
+  "withholds commit certificates from two followers": {
+    ...{ votesThroughLeader: 1, "commit certificate to 1": never, "commit certificate to 2": never, answers: never },
+    ...forAll("syncResponse to", never),
+  },
 };
+
+test("behind its own filler commands, a leader that censors stays for under 8 s, and one that delays for under 40 s", (t) => {
+  const censoring = play({ fillers: 400, ...replaced["leaves out one client"] }, 10_000);
+  t.true((censoring.goneMs ?? never) < 8000 && censoring.longestMs < 8000, JSON.stringify(censoring));
+  const delaying = play({ fillers: 400, ...forAll("entries to", 900), ...forAll("heartbeat to", 900) }, 40_000);
+  t.true(delaying.goneMs !== undefined && delaying.longestMs < 8000, JSON.stringify(delaying));
+});
 
 for (const [name, strategy] of Object.entries(replaced)) {
   test(`a leader that ${name} is replaced`, (t) => {
@@ -52,7 +68,64 @@ const hidden: readonly Strategy[] = [
 
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {
   const starts = [...hidden, ...Object.values(replaced)];
-  const { longest, meanIfKept } = searchWorst({ runs: cases(16), seed: searchSeed, forMs: 40_000 }, starts);
+  const { longest, meanIfKept } = searchWorst({ runs: cases(18), seed: searchSeed, forMs: 40_000 }, starts);
   t.true(longest.ms < 10_000, describeWorst(longest));
   t.true(meanIfKept.ms > 50 && meanIfKept.ms < 500, describeWorst(meanIfKept));
 });
+
+/** How long the leader after a hand-over can leave a command out. It keeps the cluster busy for `busyMs` of that time. */
+function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", busyMs: number): number {
+  const cluster = createClosedLoopCluster(2, () => 0.012);
+  const marked = Buffer.from("the command that is left out");
+  const carriesMarked = ({ direction, body }: Passage): boolean =>
+    direction === "in" &&
+    ((body.$case === "command" && marked.equals(body.value.payload)) ||
+      (body.$case === "relay" && body.value.commands.some((command) => Buffer.from(command).includes(marked))));
+  const waitMs = (): number => {
+    const startMs = cluster.now();
+    cluster.send(0, undefined, [marked], false);
+    cluster.until(() => cluster.open(0) === 0, 60_000);
+    return cluster.now() - startMs;
+  };
+  let busyUntil = never;
+  const fill = (): void => {
+    if (cluster.now() > busyUntil) return;
+    cluster.send(1, cluster.leader() < 0 ? undefined : cluster.leader(), Array(25).fill(new Uint8Array(1)), true);
+    cluster.after(100, fill);
+  };
+  const first = cluster.leader();
+  const next = (first + 1) % 4;
+  const witness = (first + 3) % 4;
+  let heldUntil = 0;
+  cluster.corrupt(first, (passage) => (cluster.leader() === first && carriesMarked(passage) ? never : 0));
+  cluster.corrupt(next, (passage) => {
+    const { other, body } = passage;
+    if (cluster.leader() !== next) return 0;
+    if (trick === "hides" && body.$case === "appendEntries" && "node" in other && other.node === witness) return never;
+    if (body.$case === "timeout") return never;
+    return carriesMarked(passage) ? Math.max(0, heldUntil - cluster.now()) : 0;
+  });
+  fill();
+  waitMs();
+  // A slow answer makes the client wait longer before it sends to all.
+  heldUntil = cluster.now() + 2000;
+  waitMs();
+  t.deepEqual([cluster.leader(), cluster.ended().planned], [next, 1]);
+  heldUntil = never;
+  for (const { core } of cluster.clients) core.witnesses.turn = witness > next ? witness - 1 : witness;
+  busyUntil = cluster.now() + busyMs;
+  // A witness shows its oldest commands first, so an accomplice's older ones can keep it from showing this one.
+  const isShown = (passage: Passage): boolean => passage.body.$case === "relay" && carriesMarked(passage);
+  for (const node of trick === "distracts" ? [0, 1, 2, 3].filter((node) => node !== next) : [])
+    cluster.corrupt(node, (passage) => (cluster.leader() === next && isShown(passage) ? never : 0));
+  return waitMs();
+}
+
+for (const trick of ["hides", "distracts"] as const) {
+  const verb = trick === "hides" ? "hides from a witness" : "distracts the witnesses";
+  test(`after a hand-over, a busy leader that ${verb} cannot keep a command for 10 s`, (t) => {
+    const waits = [5000, never].map((busyMs) => waitAfterHandOver(t, trick, busyMs));
+    t.log(waits.join());
+    t.true(Math.min(...waits) > 4000 && Math.max(...waits) < 10_000);
+  });
+}

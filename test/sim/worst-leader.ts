@@ -5,6 +5,7 @@
  *   node test/sim/worst-leader.ts [RUNS] [SEED]
  */
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { passedCertificateIn } from "../../wire/certificate.ts";
 import { seeded } from "../chaos/seeded.ts";
 import { type ClosedLoopCluster, createClosedLoopCluster, type Hold, type Passage } from "./closed-loop-cluster.ts";
 import type { Random } from "./random.ts";
@@ -13,7 +14,16 @@ const never = Number.POSITIVE_INFINITY;
 /** Next to each threshold of followers and clients, and between them. */
 const delaysMs = [0, 0, 0, 0, 45, 90, 140, 190, 240, 340, 500, 900, 1900, never];
 const followers = [0, 1, 2];
-const toPeers = ["entries", "heartbeat", "appendEntriesResponse", "commitVote", "syncResponse", "timeout"];
+const toPeers = [
+  "entries",
+  "heartbeat",
+  "appendEntriesResponse",
+  "commitVote",
+  "replication certificate",
+  "commit certificate",
+  "syncResponse",
+  "timeout",
+];
 
 /** The values that the leader can give each of its choices. The first one is honest. */
 const choices: Readonly<Record<string, readonly number[]>> = {
@@ -30,6 +40,10 @@ const choices: Readonly<Record<string, readonly number[]>> = {
   honestMs: [200, 1000, 4000, 16_000],
   /** A faulty client sends it so many expensive calls each second. */
   accompliceCalls: [0, 0, 0, 30],
+  /** It fills the log with so many cheap commands each second, so that the cluster looks busy. */
+  fillers: [0, 0, 0, 400],
+  /** 1 if the cluster votes through it. */
+  votesThroughLeader: [0, 1],
 };
 
 export type Strategy = Readonly<Record<string, number>>;
@@ -37,7 +51,7 @@ export type Strategy = Readonly<Record<string, number>>;
 export type Verdict = {
   /** Of any honest command, answered or not. */
   readonly longestMs: number;
-  /** The highest mean wait of a client that sends single commands; 0 if the leader was replaced. */
+  /** The highest mean wait of a client that sends single commands; 0 if the leader was replaced, or kept the cluster busy. */
   readonly meanIfKeptMs: number;
   /** When the leader was replaced, counted from the first command. */
   readonly goneMs: number | undefined;
@@ -60,17 +74,23 @@ const steady = workloads.length;
 const accomplice = steady + 1;
 
 export function play(strategy: Strategy, forMs: number): Verdict {
-  const cluster = createClosedLoopCluster(accomplice + 1, applyMs);
+  const cluster = createClosedLoopCluster(accomplice + 1, applyMs, {
+    votesThroughLeader: strategy.votesThroughLeader === 1,
+  });
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
   cluster.corrupt(leader, holdOf(strategy, cluster, leader));
   const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
   clients.unshift(sendSteadily(cluster, steady, steadyEveryMs));
+  const ownCommands = [
+    ...Array(strategy.accompliceCalls ?? 0).fill(heavyCall),
+    ...Array(strategy.fillers ?? 0).fill(transfer),
+  ];
   const flood = (): void => {
     if (cluster.term() > term) return;
-    cluster.send(accomplice, leader, Array(strategy.accompliceCalls).fill(heavyCall), true);
+    cluster.send(accomplice, leader, ownCommands, true);
     cluster.after(1000, flood);
   };
-  if (strategy.accompliceCalls) flood();
+  if (ownCommands.length > 0) flood();
   let goneMs: number | undefined;
   cluster.until(() => {
     if (goneMs === undefined && cluster.term() > term) goneMs = cluster.now() - startMs;
@@ -79,7 +99,11 @@ export function play(strategy: Strategy, forMs: number): Verdict {
   }, 2 * forMs);
   const waits = clients.map((waitsOf) => waitsOf());
   const means = waits.slice(0, 3).map((some) => some.reduce((sum, ms) => sum + ms, 0) / some.length);
-  return { longestMs: Math.max(...waits.flat()), meanIfKeptMs: goneMs === undefined ? Math.max(...means) : 0, goneMs };
+  return {
+    longestMs: Math.max(...waits.flat()),
+    meanIfKeptMs: goneMs === undefined && ownCommands.length === 0 ? Math.max(...means) : 0,
+    goneMs,
+  };
 }
 
 /** Returns a function that lists the waits so far, that of open commands too. */
@@ -134,6 +158,8 @@ function choiceOf({ direction, other, body }: Passage, leader: number): string {
   }
   const follower = (other.node - leader + 3) % 4;
   if (direction === "in") return `${body.$case} from ${follower}`;
+  const passed = passedCertificateIn(body);
+  if (passed !== undefined) return `${passed.$case} certificate to ${follower}`;
   if (body.$case !== "appendEntries") return `${body.$case} to ${follower}`;
   return `${body.value.entries.length > 0 ? "entries" : "heartbeat"} to ${follower}`;
 }

@@ -26,7 +26,7 @@ const long = [
   "pages/benchmarking",
   "pages/help/*",
   "pools/{simd,wasm-build}",
-  "sim/{beside-a-flood,hand-overs,honest-leaders,markers,runner,simulator,worst-leader}",
+  "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,simulator,worst-leader}",
   "state-machine/total/{bounds,log-alone,prices}",
   "upgrades/*",
 ];
@@ -34,7 +34,7 @@ const long = [
 /** These use a program that a machine may lack. CI also runs them without it. */
 const withTools = [
   "bench/{peers,shaped}",
-  "books/round-trips",
+  "books/{round-trips,banks}",
   "cluster/{outage,prometheus}",
   "cluster/files/key-file",
   "cluster/ops/export/{compose,kubernetes,systemd}",

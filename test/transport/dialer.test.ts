@@ -1,4 +1,4 @@
-import { createServer, type LookupFunction, type Socket } from "node:net";
+import { createServer, isIP, type LookupFunction, type Socket } from "node:net";
 import test, { type ExecutionContext } from "ava";
 import type { Address } from "../../transport/address.ts";
 import type { CloseReason, Connection } from "../../transport/connection.ts";
@@ -284,13 +284,15 @@ test("a link follows its peer to another address, though the old one still takes
   const before = await pull(t, address("tcp://127.0.0.1:0"));
   const { address: at } = before.listener;
   if (at.scheme !== "tcp") throw new Error("no port");
-  const after = await pull(t, { ...at, host: "127.0.0.2" });
+  // macOS has no 127.0.0.2, and some containers have no IPv6.
+  const other = ipv6Urls.length > 0 ? "::1" : "127.0.0.2";
+  const after = await pull(t, { ...at, host: other });
   let host = "127.0.0.1";
-  const lookup: LookupFunction = (_, __, callback) => callback(null, [{ address: host, family: 4 }]);
+  const lookup: LookupFunction = (_, __, callback) => callback(null, [{ address: host, family: isIP(host) }]);
   const dialer = link(t, { ...at, host: "node1" }, { checkMs: 10, lookup });
   send(dialer, "one");
   await waitUntil("it came", () => before.frames.length === 1);
-  host = "127.0.0.2";
+  host = other;
   await waitUntil("the link has moved", () => {
     send(dialer, "two");
     return after.frames.length > 0;

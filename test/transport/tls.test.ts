@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from "node:fs";
+import type { LookupFunction } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as tlsConnect } from "node:tls";
@@ -48,7 +49,15 @@ function link(t: ExecutionContext, listener: Listener, tls: TlsOptions, host = "
   const at = listener.address;
   if (at.scheme === "ipc") throw new Error("not an ipc test");
   const backoffMs = { min: 20, max: 100 };
-  const dialer = dial({ address: { ...at, host }, protocol: "push", tls, limits, backoffMs });
+  const lookup: LookupFunction = (_, __, callback) => callback(null, [{ address: "127.0.0.1", family: 4 }]);
+  const dialer = dial({
+    address: { ...at, host },
+    protocol: "push",
+    tls,
+    limits,
+    backoffMs,
+    ...(host === "other.test" && { lookup }),
+  });
   t.teardown(() => dialer.close(0));
   return dialer;
 }
@@ -132,8 +141,8 @@ run(`a listener of another authority gets no frame${note}`, async (t) => {
 });
 
 run(`a member under another host name than its certificate's gets no frame${note}`, async (t) => {
-  const { listener } = await serve(t, { address: address("tls+tcp://0.0.0.0:0") });
-  const dialer = link(t, listener, member("n1"), "127.0.0.2");
+  const { listener } = await serve(t);
+  const dialer = link(t, listener, member("n1"), "other.test");
   dialer.send(Buffer.from("secret"));
   await waitUntil("it failed", () => dialer.stats().failedDials >= 1);
   t.is(dialer.stats().lastFailure, "socket: ERR_TLS_CERT_ALTNAME_INVALID");

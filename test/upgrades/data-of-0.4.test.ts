@@ -116,6 +116,8 @@ test.serial("nodes, books, callers, deals and the mirror continue from its files
   t.like(await askAt(`${east}/v1/accounts`, { token: callers.shop.token }), { status: 403 });
   t.is(await asParty(t, "east", "get", deal, "rice.txt"), read("rice.txt").trim());
   t.regex(await asParty(t, "east", "show", deal), /document {2}erased.*paid +24000/s);
+  using deals = new DatabaseSync(at("east/data/deals.sqlite"), { readOnly: true, timeout: 60_000 });
+  t.truthy(deals.prepare("SELECT 1 FROM card_names WHERE deal = ?").get(deal), "its names keep their meaning");
 
   const lists = join(import.meta.dirname, "0.4/modules/lists.hop");
   const gasOfLists = async () =>

@@ -8,6 +8,7 @@ import { testWith, unpackReleased } from "./released.ts";
 const releases = [
   { version: "0.2", commit: "2f4031a", rules: 1 },
   { version: "0.4", commit: "c63d8f04", rules: 4 },
+  { version: "0.5", commit: "44803890", rules: 5 },
 ];
 
 for (const { version, commit, rules } of releases) {
@@ -21,9 +22,14 @@ async function runMixed(t: ExecutionContext, released: string, rules: number): P
   t.teardown(() => cluster.dispose());
   const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
   const isOld = (node: number): boolean => node % 2 === 1;
+  const votes = rules < 5 ? {} : { JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
   // In this layout, a node of 0.2 holds back its votes where it takes them for needless.
   const start = (node: number) =>
-    cluster.start(node, { JUNO_THREADS_LAYOUT: "single" }, isOld(node) ? oldEntry : junoEntry);
+    cluster.start(
+      node,
+      { JUNO_THREADS_LAYOUT: "single", ...(!isOld(node) && votes) },
+      isOld(node) ? oldEntry : junoEntry,
+    );
   for (const node of [0, 1, 2, 3]) start(node);
   await using client = await cluster.client();
 

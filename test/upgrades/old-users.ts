@@ -1,8 +1,10 @@
 /** Programs of a released version that keep using an `OldCluster`, and record what they are told. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
+import { connect } from "../../client/index.ts";
 import type { DealStep, Result } from "../../sdk/types.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import type { OldCluster, Party } from "./old-cluster.ts";
@@ -42,14 +44,17 @@ function whenAvailable<T>(send: () => Promise<T>): Promise<T> {
   return eventually("a gateway", attempt, 120_000);
 }
 
-/** One sends to the nodes, and one through North's gateway. */
+/** One sends to the nodes, and one through North's gateway. A third one is of this version. */
 export async function startPayers(t: ExecutionContext, { old, at, north }: OldCluster): Promise<User<Answer[]>[]> {
   const direct = await old.client.connect(at("client2/config.toml"));
   t.teardown(() => direct.close());
   for (const command of ["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 1000000%1"])
     await direct.send(command);
   const http = old.sdk.openLedger(north.url);
+  const newer = await connect(at("client0/config.toml"));
+  t.teardown(() => newer.close());
   return [
+    repeat(100, () => newer.sendAll(Array(3).fill(transfer))),
     repeat(50, () => direct.sendAll(Array(10).fill(transfer))),
     repeat(100, async () => [await whenAvailable(() => http.send(transfer))]),
   ];

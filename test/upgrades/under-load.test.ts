@@ -1,10 +1,12 @@
-/** Follows docs/operating/upgrading.md from version 0.4 to rules 5, while programs of 0.4 pay, import a book and carry on a deal. */
+/** Follows docs/operating/upgrading.md from a released version, while its programs pay, import a book and carry on a deal. */
+
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
 import { stateAt } from "../../cluster/replica/state-at.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { junoVersion } from "../../config/version.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { type Entry, openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
@@ -23,13 +25,24 @@ import {
 } from "./old-users.ts";
 import { testWith } from "./released.ts";
 
-const released = "c63d8f04";
 const page = "docs/operating/upgrading.md";
 const firstPostings = 100;
 /** Users begin this long before a process is stopped, so that it has requests in flight. */
 const headStartMs = 100;
 
-testWith(released, "a busy cluster of 0.4 is upgraded node by node, and nothing is lost or done twice", async (t) => {
+/** Nodes of an earlier version must keep working among nodes that vote as those of a large cluster do. */
+const newSettings = { ...nodeSettings, JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
+
+for (const [version, commit, rules] of [
+  ["0.4", "c63d8f04", 4],
+  ["0.5", "44803890", 5],
+] as const) {
+  testWith(commit, `a busy cluster of ${version} is upgraded node by node, and nothing is lost or done twice`, (t) =>
+    upgrade(t, commit, rules),
+  );
+}
+
+async function upgrade(t: ExecutionContext, released: string, rules: number): Promise<void> {
   t.timeout(600_000);
   const running = await startOldCluster(t, released);
   const { reader, north, east, old, juno, at } = running;
@@ -43,7 +56,7 @@ testWith(released, "a busy cluster of 0.4 is upgraded node by node, and nothing 
   writeFileSync(at("receipt.json"), await old.juno("books", "receipt", "trade", "INV-1"));
   writeFileSync(at("disclosure.json"), await old.juno("deal", "disclose", deal.id, "--step", "1"));
 
-  await upgradeNodes(t, running, users);
+  await upgradeNodes(t, running, users, rules);
   // North's gateway also goes back once.
   for (const [party, entry] of [
     [north, junoEntry],
@@ -55,9 +68,10 @@ testWith(released, "a busy cluster of 0.4 is upgraded node by node, and nothing 
       users,
       sleep(headStartMs).then(() => party.replace(entry)),
     );
-  await underLoad(users, follow(t, reader, blocksOf(page, "console", "Newer rules")));
+  if (rules < newestRules) await underLoad(users, follow(t, reader, blocksOf(page, "console", "Newer rules")));
   // The page says to pause imports for this step.
-  await underLoad([...payers, deal], follow(t, reader, blocksOf(page, "console", "A module of the admins")));
+  if (rules < 5)
+    await underLoad([...payers, deal], follow(t, reader, blocksOf(page, "console", "A module of the admins")));
 
   for (const summary of imports.answers) t.is(summary, imported(postingsPerFile, 0));
   const postings = await continueBook(t, running, firstPostings + imports.answers.length * postingsPerFile);
@@ -72,7 +86,7 @@ testWith(released, "a busy cluster of 0.4 is upgraded node by node, and nothing 
   await checkAnswers(t, running, answers);
   const entries = await auditNodes(t, running);
   t.log(`${entries} entries, ${answers.length} transfers, ${postings} postings, ${deal.answers.length} steps`);
-});
+}
 
 async function underLoad<T>(users: readonly User<unknown>[], change: Promise<T>): Promise<T> {
   const [result] = await Promise.all([change, ...users.map((user) => user.workThrough(change))]);
@@ -87,12 +101,15 @@ async function upgradeNodes(
   t: ExecutionContext,
   { cluster, juno }: OldCluster,
   users: readonly User<unknown>[],
+  rules: number,
 ): Promise<void> {
   for (const left = new Set([0, 1, 2, 3]); left.size > 0; ) {
     const leader = await cluster.leader();
     const node = [...left].find((one) => one !== leader) ?? leader;
-    if (left.size === 1)
-      await t.throwsAsync(juno("rules", "5"), { message: new RegExp(`node${node} (would stop|did not report)`) });
+    if (left.size === 1 && rules < newestRules)
+      await t.throwsAsync(juno("rules", String(newestRules)), {
+        message: new RegExp(`node${node} (would stop|did not report)`),
+      });
     t.is(
       await underLoad(
         users,
@@ -101,7 +118,7 @@ async function upgradeNodes(
       0,
     );
     const { commitIndex } = await eventually("a status", () => cluster.status((node + 1) % 4));
-    cluster.start(node, nodeSettings);
+    cluster.start(node, newSettings);
     const caughtUp = eventually(`node${node} to catch up`, async () => {
       const row = (await juno("status", "--timeout", "60")).split("\n").find((line) => line.startsWith(`node${node} `));
       const cells = row?.split(/ +/) ?? [];
@@ -178,7 +195,7 @@ async function checkAnswers(t: ExecutionContext, { north, east }: OldCluster, an
 /** Audits and replays each node's file up to an index at which all had the same hashes, and returns that index. */
 async function auditNodes(t: ExecutionContext, { cluster, at }: OldCluster): Promise<number> {
   const { commitIndex, stateHash, rules } = await cluster.agreement();
-  t.is(rules, 5);
+  t.is(rules, newestRules);
   t.deepEqual(await Promise.all([0, 1, 2, 3].map((node) => cluster.end(node, "SIGTERM"))), [0, 0, 0, 0]);
   const { genesis } = accepted(readGenesisFile(at("genesis.json")));
   const { verify } = await loadEngine("simd");

@@ -409,6 +409,9 @@ export interface Step {
     /** a reason, or nothing to end it */
     { readonly $case: "readOnly"; readonly value: string }
     | { readonly $case: "rules"; readonly value: number }
+    | //
+    /** SHA-256 of the application's next version; the only step of its change */
+    { readonly $case: "application"; readonly value: Uint8Array }
     | undefined;
 }
 
@@ -3639,6 +3642,9 @@ export const Step: MessageFns<Step> = {
       case "rules":
         writer.uint32(48).uint32(message.step.value);
         break;
+      case "application":
+        writer.uint32(58).bytes(message.step.value);
+        break;
     }
     return writer;
   },
@@ -3702,6 +3708,14 @@ export const Step: MessageFns<Step> = {
             }
 
             message.step = { $case: "rules", value: reader.uint32() };
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.step = { $case: "application", value: reader.bytes() };
             continue;
           }
         }

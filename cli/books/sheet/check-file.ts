@@ -9,7 +9,7 @@ import { Stop } from "../../stop.ts";
 import { spellingKey } from "../references.ts";
 import { currencyOf, type DecimalMark, readDecimal } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
-import { moneyInByTitles, positionsOf } from "./columns.ts";
+import { hasFreeText, moneyInByTitles, positionsOf } from "./columns.ts";
 import { decoded, encodingOf } from "./decode.ts";
 import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
@@ -31,6 +31,10 @@ export type CheckedFile = Totals & {
   readonly readings: readonly (readonly string[])[];
   /** `made`: from the rows' numbers or contents. `composed`: with a prefix, or from several columns. */
   readonly references: "given" | "composed" | "made";
+  /** The one account that the file is about. */
+  readonly account: string | undefined;
+  /** True if a column gives each posting a reference that no other file uses for another one. */
+  readonly hasIdentifiers: boolean;
   /** Where to report a mistake of a whole posting. */
   readonly referenceColumn: Column | undefined;
 };
@@ -103,7 +107,7 @@ async function checkCopy(
     : isRefusedFile(cells)
       ? "refusal"
       : undefined;
-  const sheet: Sheet = { ...table, options, writer, style: { currency, hasSides }, staging, mistakes };
+  const sheet: Sheet = { ...table, options, writer, style: { currency, hasSides }, staging, mistakes, notices: [] };
   for (const name of accounts) staging.firstSpelling(spellingKey(name), name, "book");
   for (const flag of accountFlags) {
     const flaw = options[flag] === undefined ? undefined : flawOfAccount(sheet, options[flag]);
@@ -119,11 +123,19 @@ async function checkCopy(
     decimals,
     options: { ...options, ...refunds, ...(titled && { moneyIn: titled }) },
   };
+  const totals = checkPostings(checking);
   return {
-    ...checkPostings(checking),
+    ...totals,
+    account: options.account,
+    hasIdentifiers: reference !== undefined && !hasFreeText(sheet),
     mark: notation.mark,
-    notes: [encoding.note ?? [], notesOn(sheet), refunds ? refundsNote : []].flat(),
-    readings: readingsOf(checking),
+    notes: [
+      encoding.note ?? [],
+      notesOn(sheet, totals.balance?.column),
+      sheet.notices,
+      refunds ? refundsNote : [],
+    ].flat(),
+    readings: readingsOf(checking, totals.balance?.column),
     references: reference === undefined ? "made" : prefix || reference.more.length > 0 ? "composed" : "given",
     referenceColumn: reference ?? date,
   };
@@ -143,9 +155,11 @@ function hasRefunds({ columns, options, staging, style }: Sheet, mark: DecimalMa
   return doubtful.size === 0;
 }
 
-function notesOn({ titles: { cells }, columns, writer, options }: Sheet): string[] {
+function notesOn({ titles: { cells }, columns, writer, options }: Sheet, balance: Column | undefined): string[] {
   const used = positionsOf(columns);
-  const ignored = cells.filter((title, position) => title !== "" && !used.has(position));
+  const ignored = cells.filter(
+    (title, position) => title !== "" && !used.has(position) && position !== balance?.position,
+  );
   return [
     ignored.length > 0 &&
       writer === undefined &&

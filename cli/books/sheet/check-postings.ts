@@ -2,14 +2,22 @@
 import { isDeepStrictEqual } from "node:util";
 import { showAmount } from "../../../sdk/decimals.ts";
 import { flawOfName } from "../limits.ts";
-import { derivedStem, isSamePosting, spellingKey } from "../references.ts";
+import { datedReference, derivedStem, isSamePosting, spellingKey } from "../references.ts";
+import { type BankRow, bankRowOf, checkBankRows, isEmptyBalance, type RunningBalance } from "./bank-rows.ts";
+import { hasFreeText } from "./columns.ts";
 import { addMistake, quoted } from "./mistakes.ts";
 import { type Checking, type ReadRow, rowReader, sumOf, Wrong } from "./read-row.ts";
 import { type Entry, partsOf } from "./split-entry.ts";
 import type { CheckedPosting, StagedRow } from "./staging.ts";
 
 /** The sum of the debits lets an accountant compare the file with its source. */
-export type Totals = { postings: number; debits: bigint; firstDay: string; lastDay: string };
+export type Totals = {
+  postings: number;
+  debits: bigint;
+  firstDay: string;
+  lastDay: string;
+  balance: RunningBalance | undefined;
+};
 
 /** The rows of one reference are in memory together. A detailed opening entry has a few thousand. */
 const entryRowsMax = 50_000;
@@ -17,12 +25,18 @@ const entryRowsMax = 50_000;
 /** Stages the postings that are right, and reports the first mistake of each row and of each posting. */
 export function checkPostings(checking: Checking): Totals {
   const totals = { postings: 0, debits: 0n, firstDay: "9999", lastDay: "" };
+  const bankRows: BankRow[] = [];
   const readRow = rowReader(checking);
   for (const rows of groupsOf(checking.staging.rows())) {
     const read = rows.map((row) => reported(checking, () => readRow(row)));
     if (!read.every((one) => one !== undefined)) continue;
     reported(checking, () => {
       const entry = entryOf(checking, read);
+      if (checking.options.account !== undefined && !checking.options.isUndo) {
+        const own = read.map((row) => bankRowOf(checking, row, entry.dated.day));
+        bankRows.push(...own);
+        if (own.every(isEmptyBalance)) return;
+      }
       for (const { ref, day, memo, legs } of partsOf(entry, checking.options.split)) {
         const shown = legs.map(({ account, units }) => ({ account, amount: showAmount(units, checking.decimals) }));
         stage(checking, entry.head, { line: entry.head.line, ref, day, memo, legs: shown });
@@ -33,7 +47,8 @@ export function checkPostings(checking: Checking): Totals {
       for (const { legs } of read) totals.debits += sumOf(legs.filter(({ units }) => units > 0n));
     });
   }
-  return totals;
+  const isWhole = bankRows.length > 0 && checking.mistakes.count === 0;
+  return { ...totals, balance: isWhole ? checkBankRows(checking, bankRows) : undefined };
 }
 
 const repeatRemedy =
@@ -85,9 +100,10 @@ function reported<T>({ mistakes, columns }: Checking, read: () => T): T | undefi
 const reformatted = /^(\d([.,]\d+)?E\+\d+|\d+[.,]00?|[1-9]\d{0,2}([.,\s'’]\d{3})+)$/;
 
 /** Equal rows of one day are numbered, so they stay two payments, and get the same references in each export of that day. */
-function referenceOf({ columns, options, staging, writer }: Checking, { row, legs }: ReadRow, day: string): string {
+function referenceOf(checking: Checking, { row, legs }: ReadRow, day: string): string {
+  const { columns, options, staging, writer } = checking;
   const { prefix = "", numberRows, keepReferences, allowRepeats, account } = options;
-  if (columns.reference !== undefined || numberRows !== undefined) {
+  if ((columns.reference !== undefined && !hasFreeText(checking)) || numberRows !== undefined) {
     if (keepReferences || writer === "export" || !reformatted.test(row.ref)) return prefix + row.ref;
     const flaw =
       "looks like a number that a spreadsheet has reformatted; format the column as text, or add --keep-references";
@@ -101,14 +117,19 @@ function referenceOf({ columns, options, staging, writer }: Checking, { row, leg
       .split("; ")
       .sort(),
   ]);
-  const { count, first } = staging.countEqual(stem, day, row);
+  const { reference = "" } = row.cells;
+  const text = reference !== "" && flawOfName(prefix + reference) === undefined ? prefix + reference : "";
+  const { count, first } = staging.countEqual(stem + text, day, row);
   if (first !== undefined && !allowRepeats)
     throw new Wrong(
       row,
       "date",
       `this row equals line ${first}, with other days or titles between them; ${repeatRemedy}`,
     );
-  return `${prefix}${stem}${count}`;
+  if (text === "") return `${prefix}${stem}${count}`;
+  return staging.hasPosting(text)
+    ? datedReference(text, day, staging.countEqual(`${day} ${text}`, day, row).count)
+    : text;
 }
 
 function entryOf(checking: Checking, read: readonly ReadRow[]): Entry {

@@ -82,6 +82,26 @@ export function positionsOf(columns: Columns): ReadonlyMap<number, readonly Role
   return used;
 }
 
+type Layout = {
+  readonly titles: { readonly cells: readonly string[] };
+  readonly columns: Columns;
+  readonly options: FileOptions;
+};
+
+/** Those that are neither imported nor named by `--ignore`. */
+export function unusedColumns({ titles, columns, options }: Layout): Column[] {
+  const used = positionsOf(columns);
+  return titles.cells
+    .map((title, position) => ({ title, position }))
+    .filter((column) => !used.has(column.position) && !options.ignore?.some((name) => isCalled(column, name)));
+}
+
+/** In a bank's export, a column such as "Reference" has the payer's own words. Only a title such as "Transaction ID" promises an identifier. */
+export function hasFreeText({ columns: { reference }, options }: Layout): boolean {
+  const identifying = /(\b|_|fit|transaction|tx)id\b|^transaction$|txn|number|\bno\b|nummer|nr\b|beleg|voucher|entry/i;
+  return options.account !== undefined && reference !== undefined && !identifying.test(reference.title);
+}
+
 /** Naming a role twice joins both columns, where that is possible. */
 function nameFor({ column = [] }: FileOptions, role: Role): string | undefined {
   const names = column.flatMap((one) => one[role] ?? []);

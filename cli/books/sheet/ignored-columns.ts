@@ -1,6 +1,6 @@
 /** Watches the columns that are not imported for cells that would change a row's meaning. Titles vary too much to rely on them alone. */
 import { directionOf, sideOf, signOf } from "./amounts.ts";
-import { isCalled, normalTitle, positionsOf } from "./columns.ts";
+import { normalTitle, unusedColumns } from "./columns.ts";
 import { type Column, type Mistake, quoted } from "./mistakes.ts";
 import type { Row } from "./read-table.ts";
 import type { Sheet } from "./stage-rows.ts";
@@ -13,13 +13,20 @@ type Suspicion = {
   readonly text: string;
   /** True if negative amounts in the file show that the column only repeats their sign. */
   readonly yieldsToSigns?: boolean;
+  /** True if the import goes on. */
+  readonly isNotice?: boolean;
 };
 
-export type Watch = Suspicion & { readonly column: Column; lead: number; first?: Mistake };
+type Finding = Mistake & { readonly isNotice: boolean };
+
+export type Watch = Suspicion & { readonly column: Column; lead: number; first?: Finding };
 
 const codes = new Set(Intl.supportedValuesOf("currency"));
 const notBooked =
   /^(pending|failed|declined|denied|rejected|reverted|cancell?ed|void(ed)?|draft|deleted|unposted|(umsatz )?vorgemerkt|storniert|annulée?|en attente)$/i;
+const unpaid = /^(pending|en attente)$/i;
+const ofOriginal = /\b(orig|foreign|fremd|ursprung|fx\b)/;
+const ofTax = /\b(vat|tax|gst|ust|mwst|tva|iva|btw)(code)?\b|steuer/;
 const always = (): boolean => true;
 
 function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: Column): Suspicion[] {
@@ -27,15 +34,27 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
   // The legs of a journal have to add up to 0, which exposes a missed side or fee.
   const isUnchecked = columns.account === undefined;
   let firstCell: string | undefined;
+  // An invoice is booked before it is paid, but a bank can still change or drop a pending row.
+  const isUnpaid = (cell: string): boolean =>
+    options.account === undefined &&
+    (unpaid.test(cell) || (!isUnchecked && /payment/.test(title) && notBooked.test(cell)));
+  const amountTitle = normalTitle((columns.amount ?? columns.debit)?.title ?? "", currency);
+  const isOriginal = title === "idevise" || (ofOriginal.test(title) && !ofOriginal.test(amountTitle));
   const all: readonly (Suspicion | false)[] = [
     {
       fits: always,
-      matters: (cell) => notBooked.test(cell),
+      matters: isUnpaid,
+      text: "is taken for the state of a payment, so such rows are posted too",
+      isNotice: true,
+    },
+    {
+      fits: always,
+      matters: (cell) => notBooked.test(cell) && !isUnpaid(cell),
       text: "says that this row is not booked; delete such rows",
     },
-    // A FEC has all amounts in euros, and names the original currency next to them.
+    // A file such as a FEC has converted its amounts, and names the original currency next to them.
     columns.currency === undefined &&
-      title !== "idevise" && {
+      !isOriginal && {
         fits: (cell) =>
           codes.has(cell.toUpperCase()) || /^\p{Sc}$/u.test(cell) || (/currency|ccy/.test(title) && !/\d/.test(cell)),
         matters: (cell) => !currency.signs.has(signOf(cell)),
@@ -43,9 +62,11 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
       },
     isUnchecked &&
       columns.amount !== undefined &&
+      !ofTax.test(title) &&
       columns.side === undefined && {
         fits: (cell) => (directionOf(cell) ?? sideOf(cell)) !== undefined,
-        matters: always,
+        // A payment debits its receiver anyway, so only another side gives other books.
+        matters: (cell) => columns.to === undefined || sideOf(cell) !== 1,
         text: `looks like a side; ${columns.to ? `if it is that of the account in ${quoted(columns.to.title)}, ` : ""}add --column side=${number}`,
         yieldsToSigns: options.account !== undefined,
       },
@@ -69,16 +90,14 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
 }
 
 export function watchesOf(sheet: Sheet): Watch[] {
-  const used = positionsOf(sheet.columns);
-  return sheet.titles.cells
-    .map((title, position) => ({ title, position }))
-    .filter((column) => !used.has(column.position) && !sheet.options.ignore?.some((name) => isCalled(column, name)))
-    .flatMap((column) => suspicionsOf(sheet, column).map((one) => ({ ...one, column, lead: 0 })));
+  return unusedColumns(sheet).flatMap((column) =>
+    suspicionsOf(sheet, column).map((one) => ({ ...one, column, lead: 0 })),
+  );
 }
 
 export function watchRow(watches: readonly Watch[], { line, cells }: Row): void {
   for (const watch of watches) {
-    const { column, fits, matters, text } = watch;
+    const { column, fits, matters, text, isNotice = false } = watch;
     const cell = cells[column.position]?.trim() ?? "";
     if (cell === "") continue;
     const isFitting = fits(cell);
@@ -87,12 +106,13 @@ export function watchRow(watches: readonly Watch[], { line, cells }: Row): void 
       watch.first = {
         line,
         column,
+        isNotice,
         text: `${quoted(cell)} ${text}. If the column does not matter, add --ignore ${column.position + 1}`,
       };
   }
 }
 
-export function mistakesOf(watches: readonly Watch[], hasSigns: boolean): Mistake[] {
+export function findingsOf(watches: readonly Watch[], hasSigns: boolean): Finding[] {
   return watches.flatMap(({ first, lead, yieldsToSigns }) =>
     lead >= 0 && !(hasSigns && yieldsToSigns) ? (first ?? []) : [],
   );

@@ -26,4 +26,6 @@ export type FileOptions = {
   /** The clearing account that balances the parts of an entry that is too large for one posting. */
   readonly split?: string;
   readonly allowRepeats?: boolean;
+  /** Not a flag. An undo takes each row of a bank for a payment, since version 0.5 posted balances and totals too. */
+  readonly isUndo?: boolean;
 };

@@ -98,7 +98,11 @@ function unitsOfRow(checking: Checking, row: StagedRow): bigint {
   const { amount, side, to, debit = "", credit = "" } = row.cells;
   if (amount === undefined) {
     if (debit === "" && credit === "")
-      throw new Wrong(row, "debit", "debit and credit are both empty; fill in one of them");
+      throw new Wrong(
+        row,
+        "debit",
+        "debit and credit are both empty; fill in one of them, or delete the row if it has a balance",
+      );
     // The accounting format of spreadsheets shows 0 as a dash.
     const of = (role: Role, cell: string): bigint =>
       cell === "" || /^[\p{Sc}\s]*\p{Pd}[\p{Sc}\s]*$/u.test(cell) ? 0n : directedUnits(checking, row, role);
@@ -146,7 +150,7 @@ function directedUnits(checking: Checking, row: StagedRow, role: Role): bigint {
 
 function unitsOf({ mark, style, decimals }: Checking, row: StagedRow, role: Role): bigint {
   const cell = row.cells[role] ?? "";
-  if (cell === "") throw new Wrong(row, role, "the amount is empty; fill it in");
+  if (cell === "") throw new Wrong(row, role, "the amount is empty; fill it in, or delete the row if it has a balance");
   const decimal = readDecimal(cell, mark, style);
   if (decimal === undefined) throw new Wrong(row, role, whyNoAmount(cell, mark, style));
   if (decimal.search(/\.|$/) + decimals > limits.digits + (decimal.startsWith("-") ? 1 : 0))

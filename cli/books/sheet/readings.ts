@@ -1,5 +1,6 @@
 /** Says how each column of a file was read, for `--check`. */
 import { positionsOf } from "./columns.ts";
+import type { Column } from "./mistakes.ts";
 import type { Checking } from "./read-row.ts";
 import type { Role } from "./roles.ts";
 
@@ -28,10 +29,13 @@ function meaningOf({ columns, order, hasOrder, mark, options }: Checking, role: 
 }
 
 /** For each column: its number, its title and its meaning. */
-export function readingsOf(checking: Checking): string[][] {
+export function readingsOf(checking: Checking, balance: Column | undefined): string[][] {
   const used = positionsOf(checking.columns);
   return checking.titles.cells.flatMap((title, position) => {
-    const meanings = used.get(position)?.map((role) => meaningOf(checking, role));
+    const meanings =
+      position === balance?.position
+        ? ["running balance, for the check"]
+        : used.get(position)?.map((role) => meaningOf(checking, role));
     return title === "" && meanings === undefined
       ? []
       : [[String(position + 1), title, meanings?.join("; ") ?? "not imported"]];

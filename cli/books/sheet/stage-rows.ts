@@ -2,9 +2,9 @@
 
 import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
-import { knownTitles, positionsOf } from "./columns.ts";
+import { hasFreeText, knownTitles, positionsOf, unusedColumns } from "./columns.ts";
 import { assumedOrders, type DateOrder, isDay, readDay } from "./dates.ts";
-import { mistakesOf, watchesOf, watchRow } from "./ignored-columns.ts";
+import { findingsOf, watchesOf, watchRow } from "./ignored-columns.ts";
 import { addMistake, type Mistake, type Mistakes, quoted, Unreadable } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
 import type { FileOptions } from "./options.ts";
@@ -22,6 +22,8 @@ export type Sheet = Table & {
   readonly style: AmountStyle;
   readonly staging: Staging;
   readonly mistakes: Mistakes;
+  /** Doubts that do not stop the import. */
+  readonly notices: string[];
 };
 
 /** Undefined if a column is ambiguous, so that the rows cannot be read further. */
@@ -36,6 +38,8 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   );
   const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined ? watchesOf(sheet) : []];
   let [count, stretch, section, above, lastDate, hasSigns] = [0, 0, 0, "", "", false];
+  const isFreeText = hasFreeText(sheet);
+  const kept = options.account === undefined ? undefined : unusedColumns(sheet);
   const stage = (row: Row): void => {
     const { line } = row;
     count++;
@@ -43,7 +47,8 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     if (flaw !== undefined) return void addMistake(mistakes, flaw);
     watchRow(watches, row);
     const cells = cellsOf(row);
-    const { date = "", reference = `${numberRows}${count}` } = cells;
+    const { date = "" } = cells;
+    const reference = (isFreeText ? undefined : cells.reference) ?? `${numberRows}${count}`;
     if (date !== lastDate) observeCell(orders, { line, column: columns.date, text: date });
     lastDate = date;
     for (const role of ["amount", "debit", "credit"] as const)
@@ -61,7 +66,8 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
       return void addMistake(mistakes, { line, column: columns.reference, text: `the reference is empty; ${remedy}` });
     }
     if (!isContinued && reference !== above) [stretch, above] = [stretch + 1, reference];
-    staging.addRow({ line, ref: above, isContinued, stretch, section, cells });
+    const unused = kept?.map(({ position }) => plainText(row.cells[position] ?? ""));
+    staging.addRow({ line, ref: above, isContinued, stretch, section, cells, ...(unused && { unused }) });
   };
   await readRows(text, sheet.delimiter, (row) => {
     if (row.line <= titles.line) checkHeading(sheet, row);
@@ -71,7 +77,10 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   });
   if (count === 0)
     addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
-  for (const one of mistakesOf(watches, hasSigns)) addMistake(mistakes, one);
+  for (const finding of findingsOf(watches, hasSigns)) {
+    if (finding.isNotice) sheet.notices.push(`Line ${finding.line}: ${finding.text}.`);
+    else addMistake(mistakes, finding);
+  }
   if (mistakes.count === 0) checkSigns(sheet, hasSigns);
   // An export with three decimals would be ambiguous.
   const isExported =

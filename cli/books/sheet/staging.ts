@@ -15,6 +15,8 @@ export type StagedRow = {
   /** Counts the rows of titles above it, of which joined exports have several. */
   readonly section: number;
   readonly cells: Readonly<Partial<Record<Role, string>>>;
+  /** In a file about one account: the cells of `unusedColumns`. */
+  readonly unused?: readonly string[];
 };
 
 /** `line` is where the posting starts in the file. */
@@ -38,7 +40,7 @@ export type Staging = Disposable & {
   /** Returns an earlier posting of the same day whose reference differs only in its spelling. */
   readonly addPosting: (posting: CheckedPosting) => CheckedPosting | undefined;
   readonly hasPosting: (ref: string) => boolean;
-  readonly postings: (order?: "ASC" | "DESC") => Iterable<CheckedPosting>;
+  readonly postings: () => Iterable<CheckedPosting>;
 };
 
 const schema = `PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
@@ -97,7 +99,7 @@ export function openStaging(): Staging {
       return JSON.parse(String(withKey.get(key)?.json));
     },
     hasPosting: (ref) => withRef.get(ref) !== undefined,
-    postings: (order = "ASC") => parsed(`SELECT json FROM posting ORDER BY rowid ${order}`),
+    postings: () => parsed("SELECT json FROM posting ORDER BY rowid"),
     [Symbol.dispose]: () => db.close(),
   };
 }

@@ -43,6 +43,8 @@ function describeStep(current: Configuration, nodes: ReadonlyMap<number, string>
       return step.value === ""
         ? "ends read-only mode"
         : `refuses all commands except configuration changes: ${step.value}`;
+    case "application":
+      return `the application continues with the version whose SHA-256 is ${bytesToHex(step.value)}`;
     case "rules":
       return `rules ${step.value} decide the outcome of commands; now it is ${current.rules}`;
   }

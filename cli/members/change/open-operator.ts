@@ -47,8 +47,8 @@ export type Opened = {
   readonly addresses: ReadonlyMap<number, NodeAddresses>;
   readonly operator: Operator;
   readonly survey: Survey;
-  /** A client for queries, as the same member. The caller closes it. */
-  readonly connectReader: () => Promise<JunoClient>;
+  /** A client for queries, as the same member. With `trust`, it asks only that node. The caller closes it. */
+  readonly connectReader: (trust?: number) => Promise<JunoClient>;
 };
 
 const surveyMs = 3000;
@@ -83,11 +83,12 @@ export async function withOperator<T>(
       const operator = connectAs(folders.value, known, signer, addresses, tls.value);
       try {
         const survey = await operator.survey(surveyMs);
-        const connectReader = (): Promise<JunoClient> =>
+        const connectReader = (trust?: number): Promise<JunoClient> =>
           connectWith(
             {
               genesis,
               client: signer.client,
+              ...(trust !== undefined && { trust }),
               urls: [...addresses].flatMap(([id, { clients: url }]) => (url === "" ? [] : [{ id, url }])),
               configuration: { newest: survey.inForce, onChange: () => undefined },
               ...(tls.value === undefined ? {} : { tls: tls.value }),

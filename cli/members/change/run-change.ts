@@ -5,6 +5,7 @@ import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
 import { because } from "../../../config/files/because.ts";
 import { commandLine } from "../../../config/juno-command.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
+import { versionOf } from "../../../wire/application-version.ts";
 import { type Change, encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, type InForce } from "../../../wire/configuration.ts";
 import { approvalsNeeded } from "../../../wire/next-configuration.ts";
@@ -19,6 +20,7 @@ import { describeChange, listOf, showIndex } from "./describe.ts";
 import { approversIn, type Opened, type OperatorFlags, withOperator } from "./open-operator.ts";
 import { risksOf, unusableAddresses } from "./risks.ts";
 import { changeOf, checkSteps } from "./steps.ts";
+import { confirmVersion } from "./try-version.ts";
 
 export type ChangeFlags = OperatorFlags & {
   readonly force: boolean;
@@ -166,6 +168,9 @@ async function send(
     }
     const steps = describeChange(survey.inForce.configuration, change);
     const item = { index: next.configuration.index, steps };
+    const hash = versionOf(change);
+    if (hash !== undefined && !(await confirmVersion(context, opened, { hash, index: item.index }, timeout)))
+      return undefined;
     context.process.stdout.write(renderItems(output, [item], () => `in force from ${showIndex(item.index)} on`));
     await reportRemoved(context, opened, next.configuration, change, timeout);
     return next;

@@ -48,6 +48,12 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.instance }} computes another state than the others, and no longer takes part"
+      - alert: JunoDisagreement
+        expr: juno_disagreement_index > 0
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} and other validators compute different results or states: juno status names the index"
       - alert: JunoSlowDisk
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(juno_log_sync_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

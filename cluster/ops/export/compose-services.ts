@@ -1,7 +1,9 @@
 /** Reads the configurations of a cluster's members on this machine, and lists the files that each needs in its container. */
+
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { readClientConfig } from "../../../config/client-config.ts";
+import { addedVersions } from "../../../config/files/application-versions.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../../config/gateway-config.ts";
 import { readNodeConfig } from "../../../config/node-config.ts";
@@ -32,7 +34,7 @@ function nodeService(name: string, config: string): Checked<ComposeService> {
   const writes = [dirname(config), ...foldersOfNode(read.value)];
   const reads = [
     node.genesis,
-    ...existing(node.application),
+    ...versionsOf(node.application),
     ...Object.values(tls ?? {}),
     ...existing(listen.httpTokenFile),
   ];
@@ -48,9 +50,13 @@ function gatewayService(config: string): Checked<ComposeService> {
   const { genesis, key } = client.value.client;
   const tokens = [gateway.tokenFile, ...node.map(({ tokenFile }) => tokenFile)].flatMap(existing);
   const certificates = [...Object.values(tls ?? {}), ...Object.values(client.value.tls ?? {})];
-  const reads = [gateway.client, genesis, key, ...existing(gateway.application), ...tokens, ...certificates];
+  const reads = [gateway.client, genesis, key, ...versionsOf(gateway.application), ...tokens, ...certificates];
   const writes = [dirname(config), ...foldersOfGateway(read.value, client.value)];
   return { ok: true, value: { name: "gateway", verb: "gateway", config, writes, reads, user: ownerOf(config) } };
+}
+
+function versionsOf(first: string | undefined): readonly string[] {
+  return [...existing(first), ...addedVersions(first).map(({ path }) => path)];
 }
 
 function existing(file: string | undefined): readonly string[] {

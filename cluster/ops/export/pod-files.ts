@@ -5,8 +5,10 @@
 
 import { createHmac } from "node:crypto";
 import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { readClientConfig, renderClientConfig } from "../../../config/client-config.ts";
 import { applicationName, readBoundApplication } from "../../../config/files/application-file.ts";
+import { addedVersions } from "../../../config/files/application-versions.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
 import { nextKeyFile, readNextKey } from "../../../config/files/next-key.ts";
@@ -15,6 +17,7 @@ import { readTextFile } from "../../../config/files/text-file.ts";
 import { readGatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
 import { readNodeConfig, renderNodeConfig } from "../../../config/node-config.ts";
 import type { PeerAddresses } from "../../../config/settings/node-keys.ts";
+import { chosenScaleComment } from "../../../config/shared-processors.ts";
 import type { Checked, Configuration, Member } from "../../../wire/types.ts";
 import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
 import { presentMembers } from "./present-members.ts";
@@ -65,6 +68,9 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   if (!application.ok) return application;
   const shared = {
     ...(application.value && { [applicationName]: Buffer.from(application.value.bytes).toString() }),
+    ...Object.fromEntries(
+      addedVersions(layout.application).map(({ path, bytes }) => [basename(path), Buffer.from(bytes).toString()]),
+    ),
     "genesis.json": readTextFile(layout.genesis),
     ...(file === undefined ? {} : { "configuration.json": readTextFile(file) }),
   };
@@ -74,9 +80,11 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   }
   // A node wants an address for each validator of the genesis, also for removed ones.
   const peerIds = [...new Set([...genesis.validators, ...present.value.nodes].map(({ id }) => id))];
+  // Members that joined later have the scale of the others, but not the comment.
+  const configs = layout.nodes.map(({ config }) => readTextFile(config)).join("");
   const nodes: NodeFiles[] = [];
   for (const { id, name, config } of present.value.nodes) {
-    const files = filesOfNode(config, peerIds, shared, configuration);
+    const files = filesOfNode(config, peerIds, shared, configuration, configs);
     if (!files.ok) return files;
     nodes.push({ id, name, ...files.value });
   }
@@ -90,6 +98,7 @@ function filesOfNode(
   peerIds: readonly number[],
   shared: Files,
   { validators, standbys }: Configuration,
+  configs: string,
 ): Checked<Pick<NodeFiles, "files" | "permit">> {
   const read = readNodeConfig(file, {}, {});
   if (!read.ok) return read;
@@ -102,6 +111,7 @@ function filesOfNode(
   if (!token.ok) return token;
   const config = renderNodeConfig({
     ...rest,
+    consensus: withoutChosenScale(configs, rest.consensus),
     log: { ...rest.log, ...(rest.log.archiveFolder === undefined ? {} : { archiveFolder: "archives" }) },
     node: {
       ...node,
@@ -162,7 +172,7 @@ function filesOfGateway(
   const files = {
     "config.toml": config,
     "client.toml": renderClientConfig({
-      client: { ...member, genesis: "genesis.json", key: "key.pem" },
+      client: { ...withoutChosenScale(readTextFile(gateway.client), member), genesis: "genesis.json", key: "key.pem" },
       nodes: nodes.map(({ id }) => ({ id, url: `tcp://${hostOf(id)}:${ports.clients}` })),
     }),
     ...shared,
@@ -171,6 +181,15 @@ function filesOfGateway(
   };
   const tokens = nodes.map(({ id, files: own }) => [`node${id}-token`, own["http-token"] ?? ""] as const);
   return { ok: true, value: { ...files, ...Object.fromEntries(tokens) } };
+}
+
+/** Pods do not share the processors of the machine that ran `init`. */
+function withoutChosenScale<Section extends { readonly timeoutScale?: number }>(
+  configs: string,
+  section: Section,
+): Section {
+  const isChosen = configs.includes(chosenScaleComment(section.timeoutScale ?? 1));
+  return isChosen ? { ...section, timeoutScale: 1 } : section;
 }
 
 /** After a rotation that other admins approved, the key in force can still be in the file of the next one. */

@@ -2,11 +2,13 @@
 
 import { loadApplication } from "../../../config/files/application-file.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
+import { usableProcessors } from "../../../config/processors.ts";
 import { timeoutScaleMax } from "../../../config/settings/setting.ts";
+import { chosenScaleComment, type SharedProcessors, sharedProcessors } from "../../../config/shared-processors.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import type { EngineName } from "../../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
-import { adminsMax } from "../../../wire/limits.ts";
+import { adminsMax, validatorsMax } from "../../../wire/limits.ts";
 import type { Checked, Genesis } from "../../../wire/types.ts";
 import { newClusterTls } from "../../tls/member-tls.ts";
 import { firstChangeOf } from "./first-change.ts";
@@ -15,7 +17,7 @@ import { writeCluster } from "./write-cluster.ts";
 export type InitOptions = {
   /** Created if it does not exist; other files in it stay. */
   readonly dir: string;
-  /** 1 to 32. */
+  /** 1 to 64. */
   readonly nodes: number;
   /** 0 to 1000. */
   readonly clients: number;
@@ -37,7 +39,7 @@ export type InitOptions = {
   readonly engine?: EngineName;
   /** Threads that check signatures, for each node; 0 uses half of the processors. */
   readonly threads?: number;
-  /** The setting of that name, for nodes and clients. */
+  /** The setting of that name, for nodes and clients; default: 1, or more if many nodes share this machine's processors. */
   readonly timeoutScale?: number | undefined;
   /** The cluster's name in the genesis. */
   readonly name?: string;
@@ -47,7 +49,6 @@ export type InitOptions = {
   readonly application?: string;
 };
 
-const nodesMax = 32;
 const clientsMax = 1000;
 
 type Member = KeyPair & { readonly id: number; readonly name: string };
@@ -73,7 +74,18 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
   const { rules = newestRules } = options;
   const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, { $case: "rules", value: rules }, keys);
   const tls = options.tls ? await newClusterTls() : undefined;
-  return writeCluster({ ...options, firstChange, tls, application: application?.value }, genesis, keys);
+  const sharing = sharingOf(options);
+  const chosen = sharing && { timeoutScale: sharing.timeoutScale, comment: chosenScaleComment(sharing.timeoutScale) };
+  return writeCluster({ ...options, ...chosen, firstChange, tls, application: application?.value }, genesis, keys);
+}
+
+/** The settings that `initCluster` chooses for this machine; undefined if it writes the defaults, or a scale that was given. */
+export function sharingOf({
+  nodes,
+  hosts,
+  timeoutScale,
+}: Pick<InitOptions, "nodes" | "hosts" | "timeoutScale">): SharedProcessors | undefined {
+  return hosts === undefined && timeoutScale === undefined ? sharedProcessors(nodes, usableProcessors()) : undefined;
 }
 
 function flawOfOptions(options: InitOptions): string | undefined {
@@ -84,7 +96,7 @@ function flawOfOptions(options: InitOptions): string | undefined {
     return "hosts: nodes on several machines connect over tcp, at the hosts listed; leave out --host and --transport";
   }
   const whole = (value: number, min: number, max: number) => Number.isInteger(value) && value >= min && value <= max;
-  if (!whole(nodes, 1, nodesMax)) return `nodes: must be a whole number from 1 to ${nodesMax}; is ${nodes}`;
+  if (!whole(nodes, 1, validatorsMax)) return `nodes: must be a whole number from 1 to ${validatorsMax}; is ${nodes}`;
   if (!whole(clients, 0, clientsMax)) return `clients: must be a whole number from 0 to ${clientsMax}; is ${clients}`;
   if (!whole(admins, 0, adminsMax)) return `admins: must be a whole number from 0 to ${adminsMax}; is ${admins}`;
   if (threshold !== undefined && !whole(threshold, 1, admins))

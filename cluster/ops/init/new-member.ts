@@ -34,7 +34,11 @@ export async function newNode(
   folders: Site,
   current: Configuration,
   { id, name }: Named,
-  { host, basePort }: { readonly host: string; readonly basePort?: number | undefined },
+  {
+    host,
+    basePort,
+    replaces,
+  }: { readonly host: string; readonly replaces?: number | undefined; readonly basePort?: number | undefined },
 ): Promise<Checked<NewMember>> {
   const known = addressesAt(folders, current).filter(
     ([peer, { peers, clients }]) => peer !== id && peers !== "" && clients !== "",
@@ -48,8 +52,12 @@ export async function newNode(
   const { peers, clients } = own;
   // It may take the address of the node that it replaces.
   const others = known.filter(([, other]) => other.peers !== peers && other.clients !== clients);
+  // All nodes need the same checkpoints and timeouts. Only a replacement prunes like the others.
+  const model = folders.nodes.find(({ node }) => node.id === replaces) ?? folders.nodes[0];
   const config = renderNodeConfig({
     ...defaults,
+    ...(model && { consensus: model.consensus }),
+    ...(model && replaces !== undefined && { log: { ...defaults.log, keepEntries: model.log.keepEntries } }),
     node: {
       ...defaults.node,
       genesis: "../genesis.json",
@@ -103,7 +111,8 @@ export async function newClient(
     clients === "" ? [] : [{ id: node, url: clients }],
   );
   if (nodes.length === 0) return noAddress(folders);
-  const client = { id, name, genesis: "../genesis.json", key: "key.pem" };
+  const timeoutScale = folders.nodes[0]?.consensus.timeoutScale ?? folders.clients[0]?.client.timeoutScale;
+  const client = { id, name, genesis: "../genesis.json", key: "key.pem", ...(timeoutScale && { timeoutScale }) };
   return writeFolder(
     folders,
     { id, name, peers: "", clients: "" },

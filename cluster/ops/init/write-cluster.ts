@@ -4,7 +4,12 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { type AdminConfig, renderAdminConfig } from "../../../config/admin-config.ts";
 import { type ClientConfig, renderClientConfig } from "../../../config/client-config.ts";
-import { type ApplicationFile, applicationSetting, copyApplication } from "../../../config/files/application-file.ts";
+import {
+  type ApplicationFile,
+  applicationName,
+  applicationSetting,
+  copyApplication,
+} from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import { type ClusterLayout, layoutOf } from "../../../config/files/cluster-layout.ts";
 import { isTemporary } from "../../../config/files/encrypted-key.ts";
@@ -25,6 +30,8 @@ type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "
   readonly tls?: ClusterTls | undefined;
   /** A node's settings that replace the defaults. */
   readonly settingsOf?: (id: number) => Partial<Pick<NodeConfig, "log" | "consensus" | "limits">>;
+  /** Lines for the top of the nodes' and clients' configurations. */
+  readonly comment?: string;
   readonly firstChange?: ConfigurationProof | undefined;
   /** Adds to the nodes' folders before the cluster counts as complete. */
   readonly complete?: (layout: ClusterLayout) => Promise<void>;
@@ -44,7 +51,7 @@ export async function writeCluster(
   const flaw = flawOfFounding(genesis);
   if (flaw !== undefined) return { ok: false, reason: flaw };
   const dir = resolve(options.dir);
-  const { tls, hosts, basePort = basePortDefault, host = "127.0.0.1" } = options;
+  const { tls, hosts, basePort = basePortDefault, host = "127.0.0.1", comment = "" } = options;
   if (tls !== undefined && options.transport === "ipc")
     return { ok: false, reason: "tls: needs tcp; leave out --transport ipc" };
   const urls =
@@ -70,11 +77,12 @@ export async function writeCluster(
   const commandOf = ({ publicKey }: Member): string | undefined =>
     keys.find((one) => sameBytes(one.publicKey, publicKey))?.passphraseCommand;
   const timeoutScale = options.timeoutScale ?? options.settingsOf?.(0).consensus?.timeoutScale;
+  const copies = newApplicationCopy(dir);
   try {
     mkdirSync(dir, { recursive: true });
     if (options.application !== undefined) copyApplication(options.application, dir);
     for (const [i, member] of validators.entries()) {
-      const config = renderNodeConfig(nodeConfig(options, addresses, http[i], member));
+      const config = comment + renderNodeConfig(nodeConfig(options, addresses, http[i], member));
       const key = write(layout.nodes[i]?.dir, member, config);
       if (key !== undefined) permitFirstStart(key, options.firstChange);
     }
@@ -82,10 +90,11 @@ export async function writeCluster(
       write(
         layout.clients[i]?.dir,
         member,
-        renderClientConfig({
-          ...clientConfig(addresses, member, commandOf(member), timeoutScale),
-          ...sectionWith(tls),
-        }),
+        comment +
+          renderClientConfig({
+            ...clientConfig(addresses, member, commandOf(member), timeoutScale),
+            ...sectionWith(tls),
+          }),
       );
     for (const [i, member] of admins.entries())
       write(
@@ -101,12 +110,17 @@ export async function writeCluster(
     writeFileSync(layout.genesis, text, { flag: "wx" });
     return { ok: true, value: layout };
   } catch (error) {
-    for (const path of [layout.genesis, ...targets]) rmSync(path, { recursive: true, force: true });
+    for (const path of [layout.genesis, ...targets, ...copies]) rmSync(path, { recursive: true, force: true });
     return {
       ok: false,
       reason: error instanceof NoPassphrase ? error.message : `${because(error)}; choose another folder`,
     };
   }
+}
+
+/** The file to remove if a cluster that is about to be written fails. A file that is there already may be the user's only copy. */
+export function newApplicationCopy(dir: string): string[] {
+  return [join(dir, applicationName)].filter((path) => !existsSync(path));
 }
 
 class NoPassphrase extends Error {}

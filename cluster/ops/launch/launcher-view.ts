@@ -5,7 +5,7 @@ import type { NodeStatus } from "../../status/node-status.ts";
 import { renderStatusTable, type StatusRow, throughput } from "../../status/status-table.ts";
 import { childLog } from "./child-log.ts";
 import { type LiveScreen, liveScreen, type Terminal } from "./live-screen.ts";
-import type { Watched } from "./node-polling.ts";
+import { isStarted, type Watched } from "./node-polling.ts";
 
 /** `process.stdout`, or a stream like it. */
 export type Output = Terminal & Pick<NodeJS.WriteStream, "on" | "removeListener"> & { readonly isTTY?: boolean };
@@ -45,10 +45,16 @@ function terminalView({ names, env, stdout }: ViewOptions): View {
       const width = (stdout.columns ?? 80) - 1;
       const table = renderStatusTable(watched.map(rowOf), { colour, width });
       const hint = ending ? "Stopping; a second Ctrl-C kills." : "Ctrl-C stops all nodes.";
-      screen.table(["", ...table.split("\n"), hint]);
+      screen.table(["", ...(ending ? [] : startProgress(watched)), ...table.split("\n"), hint]);
     },
     close: screen.close,
   };
+}
+
+/** Stands above the table, whose end may not fit on the screen. Empty once all nodes have started. */
+function startProgress(watched: readonly Watched[]): string[] {
+  const started = watched.filter(({ status, busy }) => isStarted(status ?? busy?.last)).length;
+  return started === watched.length ? [] : [`${started} of ${watched.length} nodes are running`];
 }
 
 function rowOf({ name, status, before, busy, supervisor }: Watched): StatusRow {

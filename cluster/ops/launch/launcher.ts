@@ -1,4 +1,5 @@
 /** Runs all nodes of a cluster on this machine: starts them, shows their output and state, and stops them. */
+
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { because } from "../../../config/files/because.ts";
@@ -6,6 +7,7 @@ import { readNodeConfig } from "../../../config/node-config.ts";
 import type { Environment } from "../../../config/settings/layers.ts";
 import { gatewayDrainMs } from "../../http/limits.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
+import { waitScale } from "./capacity.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { openNodeLog } from "./node-log.ts";
 import { poll, type Watched } from "./node-polling.ts";
@@ -97,7 +99,7 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
     env: options.env,
     backOff: options.backOff ?? backOffDefault,
     // A gateway waits for open requests, and then still answers them.
-    stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000),
+    stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000) * waitScale(options.nodes.length),
   };
   const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
     view.log(undefined, `${name}: its log cannot be written to its file: ${because(error)}`),
@@ -146,7 +148,9 @@ async function run(
   };
   onAbort(stop, onStop);
   if (options.kill !== undefined) onAbort(options.kill, onKill);
-  const polling = poll(watched, options.pollMs ?? 500, () => view.watch(watched, stop.aborted));
+  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length), () =>
+    view.watch(watched, stop.aborted),
+  );
   await allDown;
   gateway?.stop();
   await gateway?.down;

@@ -14,6 +14,10 @@ export type Watched = {
   busy?: { readonly last: NodeStatus | undefined } | undefined;
 };
 
+export function isStarted(status: NodeStatus | undefined): boolean {
+  return status !== undefined && status.starting === undefined;
+}
+
 /** Asks every running node once in each round; a round begins when the last one is over. */
 export function poll(
   watched: readonly Watched[],

@@ -1,7 +1,9 @@
 /** Checks that a recovered cluster continues the one before: the same log up to its origin, and the state that follows from it. */
+
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { MissingApplication } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import { historyUpTo } from "../../../ledger/backup/history-to-continue.ts";
 import { sha256 } from "../../../pools/sha256.ts";
@@ -25,7 +27,7 @@ type Options = {
   readonly onWarning?: (text: string) => void;
 };
 
-/** Resolves with what is wrong, in one line; undefined if all is right. */
+/** Resolves with what is wrong, in one line; undefined if all is right. Rejects with `MissingApplication`. */
 export async function flawOfOrigin(options: Options): Promise<string | undefined> {
   const { successor, genesis, verify } = options;
   const { origin } = successor;
@@ -50,6 +52,7 @@ export async function flawOfOrigin(options: Options): Promise<string | undefined
       ? undefined
       : `replaying the log up to index ${known.index} gives a different state`;
   } catch (error) {
+    if (error instanceof MissingApplication) throw error;
     return because(error);
   }
 }

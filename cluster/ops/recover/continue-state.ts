@@ -11,7 +11,6 @@ import { createScratchFile } from "../../../ledger/scratch-file.ts";
 import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { ChainPoint } from "../../../wire/durable.ts";
-import { faultyMax } from "../../../wire/quorum.ts";
 import { encodeManifest, rootOf } from "../../../wire/snapshot.ts";
 import type { Configuration, Digest } from "../../../wire/types.ts";
 import { membersOf } from "../../replica/changed-members.ts";
@@ -50,10 +49,11 @@ export function continueState(options: Options): ContinuedState | undefined {
     return undefined;
   }
   const { state, machine } = applier;
-  const differing = [...state.differing.values()].map(({ index }) => index);
-  if (differing.length > faultyMax(machine.configuration().validators.length))
+  machine.versions?.forget();
+  const { disagreement } = state.comparisons.results;
+  if (disagreement !== undefined)
     warn(
-      `RESULTS DIFFER: by index ${Math.min(...differing)}, this module has given other results than the validators reported`,
+      `RESULTS DIFFER: by index ${disagreement.index}, this module has given other results than the validators reported`,
     );
   return {
     end: { index: log.last, hash: logHash },

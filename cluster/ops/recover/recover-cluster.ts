@@ -6,7 +6,8 @@
 import { copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import type { LoadedApplication } from "../../../config/files/application-file.ts";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { type LoadedApplication, MissingApplication } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { juno } from "../../../config/juno-command.ts";
@@ -72,7 +73,9 @@ export type Recovered = {
   readonly needed: number;
 };
 
-export async function recoverCluster(options: RecoverOptions): Promise<Checked<Recovered>> {
+export async function recoverCluster(
+  options: RecoverOptions,
+): Promise<Checked<Recovered> & { readonly isUsage?: true }> {
   const { genesis, verify, onProgress } = options;
   try {
     using opened = new DisposableStack();
@@ -107,7 +110,9 @@ export async function recoverCluster(options: RecoverOptions): Promise<Checked<R
     }
     return { ok: false, reason: noStateText(history?.source.file ?? "the sound part of the log", logs[0]?.base ?? 0) };
   } catch (error) {
-    return { ok: false, reason: because(error) };
+    if (!(error instanceof MissingApplication)) return { ok: false, reason: because(error) };
+    const reason = `the old log needs the application with SHA-256 ${error.hash}: name each of its versions with --replay-with. See docs/clients/state-machine.md, A new version and Mistakes`;
+    return { ok: false, reason, isUsage: true };
   }
 }
 
@@ -127,7 +132,12 @@ async function found(
   const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
   const { application, onWarning: warn } = options;
   // Throws before anything is written if a new version cannot read the old state.
-  if (application !== undefined) createNodeStateMachine(cluster, before, state.snapshot(), { ...application, warn });
+  if (application !== undefined)
+    createNodeStateMachine(cluster, before, state.snapshot(), {
+      first: bytesToHex(application.hash),
+      moduleOf: () => application,
+      warn,
+    });
   const draft = {
     ...members,
     ...(application && { application: application.hash }),

@@ -53,6 +53,9 @@ CREATE TABLE month (
 /** Version 0.4 reads and writes a file with this index too, so it needs no new format. */
 const journalIndex = "CREATE INDEX IF NOT EXISTS posting_by_day ON posting (book, body ->> 'day')";
 
+const isReversal = "body ->> 'reverses' IS NOT NULL";
+const reversalIndex = `CREATE INDEX IF NOT EXISTS reversal ON posting (book) WHERE ${isReversal}`;
+
 const spanTable = "CREATE TABLE IF NOT EXISTS span (first INTEGER PRIMARY KEY, last INTEGER, sum INTEGER) STRICT";
 
 function fileOf(db: Database): BooksFile {
@@ -68,7 +71,7 @@ export function openBooksFile(path: string): BooksFile {
   const version = integerOf(pragma(file.db, "user_version"));
   if (version === 0) file.db.exec(`BEGIN; ${schema}; PRAGMA user_version = ${formatVersion}; COMMIT`);
   else if (version !== formatVersion) throw new DamagedBooks("it is of another version");
-  file.db.exec(`${journalIndex}; ${spanTable}`);
+  file.db.exec(`${journalIndex}; ${reversalIndex}; ${spanTable}`);
   opened.move();
   return file;
 }
@@ -182,6 +185,16 @@ export function* postingsOf(
       [day, entry] = [posting.day, Number(row.entry)];
       yield { entry, posting };
     }
+  }
+}
+
+/** A book's reversals, by entry. */
+export function* reversalsOf(file: BooksFile, book: number): Generator<Posting, void, undefined> {
+  const sql = `posting INDEXED BY reversal WHERE book = ? AND ${isReversal} AND entry > ? ORDER BY entry LIMIT 256`;
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const rows = select(file, sql, book, after);
+    for (const { body } of rows) yield JSON.parse(String(body));
+    after = integerOf(rows.at(-1)?.entry);
   }
 }
 

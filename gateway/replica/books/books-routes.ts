@@ -43,6 +43,7 @@ import {
   readStatement,
   readUsedReferences,
   type Source,
+  undoneTurnover,
 } from "./reports.ts";
 import { signersAt } from "./signers.ts";
 
@@ -166,7 +167,7 @@ export function booksRoutes(parts: Parts): readonly Route[] {
           const at = parts.state.appliedIndex();
           const key = name === undefined ? [] : [name];
           const books = hasBooks(parts)
-            ? await readBooks({ state: parts.state, at, log: parts.books.history.live }, key)
+            ? await readBooks({ state: parts.state, at, log: parts.results, progress: parts.progress }, key)
             : [];
           return withList(json({ index: at }), "books", books, JSON.stringify);
         }),
@@ -281,6 +282,7 @@ function answer(parts: Parts, wait: Parameters<typeof whenFresh>[1], read: () =>
 /** False if the books have no further source of earlier postings. Otherwise it waits briefly for them. */
 async function hasReadMore(parts: Parts, lackedBefore: string, signal: AbortSignal): Promise<boolean> {
   const { books } = parts;
+  if (parts.progress().history !== undefined) return false;
   findVolumes(books.history);
   readEarlierPostings(books);
   if (!books.isFilling) return JSON.stringify(books.lacked) !== lackedBefore;
@@ -295,11 +297,11 @@ function requireModule(parts: Parts, { name }: Wanted): void {
 }
 
 async function bookAt(
-  { state, newest, books: { history } }: Parts,
+  { state, newest, results, progress }: Parts,
   at: number,
   { name, keeper }: Wanted,
 ): Promise<Book> {
-  const source = { state, at, log: history.live };
+  const source = { state, at, log: results, progress };
   if (keeper === undefined || !/^[{@]/.test(keeper)) return readBook(source, name, keeper);
   const text = keeper.startsWith("@") ? JSON.stringify(keeper) : keeper;
   const members = namedMembersOf(newest().configuration);
@@ -345,8 +347,11 @@ async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof
     return fileAnswer([book.name, "balances", from, head.at], index, balancesCsv({ ...head, balances }, bom === 1));
   };
   if (hasPeriod) {
-    return withLines(parts, wanted, (source) =>
-      write(source, { figuresOf: (row: AccountRow) => accountTurnover(source, row, period) }),
+    return withLines(parts, wanted, async (source) =>
+      write(source, {
+        undone: await undoneTurnover(source, period, depth),
+        figuresOf: (row: AccountRow) => accountTurnover(source, row, period),
+      }),
     );
   }
   if (day !== null) {

@@ -3,17 +3,18 @@ import { showOutcome } from "../../../client/shown-outcome.ts";
 import type { Book } from "../../../sdk/types.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { inSlices } from "../../in-slices.ts";
+import { unbrokenFrom } from "../history/joined-results.ts";
 import type { Results } from "../results.ts";
 import { rowNameOf } from "../row-history.ts";
 import { type FoundTable, namesOfRow } from "../table-pages.ts";
 
-/** `log` has no gaps. Undefined if it lacks its beginning, where any of the books may have been opened. */
+/** `log` includes the volumes. Undefined if it lacks entries, in which any of the books may have been opened. */
 export async function firstOpened(log: Results, table: FoundTable, books: readonly Book[]): Promise<Book | undefined> {
-  if (log.first > 1) return undefined;
+  if (unbrokenFrom(log) > 1) return undefined;
   let first: { readonly book?: Book; readonly index: number } = { index: log.last + 1 };
   for await (const book of inSlices(books)) {
     const names = namesOfRow(table, [book.name, book.keeper]);
-    if (!names.ok || log.first > 1) return undefined;
+    if (!names.ok || unbrokenFrom(log) > 1) return undefined;
     const index = firstChange(log, names.value, first.index);
     if (index !== undefined) first = { book, index };
   }

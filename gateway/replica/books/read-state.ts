@@ -17,7 +17,7 @@ import { justOf, keyOfBook } from "./read-outcome.ts";
 /** `at` is an index that the replica has applied a moment ago. */
 export type StateAt = Pick<Replica, "state"> & { readonly at: number };
 
-type StateAndLog = StateAt & { readonly log: Results };
+type StateAndLog = StateAt & Pick<Replica, "progress"> & { readonly log: Results };
 
 export type AccountRow = {
   readonly name: string;
@@ -85,8 +85,11 @@ export async function readBooks(source: StateAndLog, key: readonly unknown[]): P
   const table = findTable(source.state.machine.contracts, `${booksModule}.books`);
   const byLog = new Set<Book | undefined>();
   for (const named of Map.groupBy(books, ({ name }) => name).values()) {
-    if (table.ok && named.length > 1 && !named.some(({ isFirst }) => isFirst))
-      byLog.add(await firstOpened(source.log, table.value, named));
+    if (!table.ok || named.length === 1 || named.some(({ isFirst }) => isFirst)) continue;
+    const first = await firstOpened(source.log, table.value, named);
+    if (first === undefined && source.progress().history !== undefined)
+      throw new Refusal("behind", "the entries that show which book was opened first are still being fetched");
+    byLog.add(first);
   }
   return books.map((book) => (byLog.has(book) ? { ...book, isFirst: true } : book));
 }

@@ -20,6 +20,7 @@ import {
   linesOf,
   monthsOf,
   postingAt,
+  reversalsOf,
   sumOf,
   type Total,
 } from "./books-file.ts";
@@ -92,7 +93,43 @@ export function fold(text: string): string {
 /** For a period, `balance` is the closing one. */
 type Figures = { readonly balance: bigint; readonly opening?: bigint; readonly debits?: bigint };
 
+/** The part of an account's turnover that is reversed postings and their reversals. */
+type Undone = { readonly debits: bigint; readonly credits: bigint };
+
+const nothingUndone: Undone = { debits: 0n, credits: 0n };
+
+/** By the keys of `keyOfAccount`. The reversal of a reversal brings a posting back, so it counts as ordinary turnover. */
+export async function undoneTurnover(
+  source: Source,
+  { from = firstDay, to = lastDay }: Period,
+  depth: number | undefined,
+): Promise<ReadonlyMap<string, Undone>> {
+  const { file } = source;
+  const book = idOfBook(source);
+  const sums = new Map<string, Undone>();
+  const cancelling = new Set<string | null>();
+  await eachInSlices(reversalsOf(file, book), (reversal) => {
+    if (cancelling.delete(reversal.reverses)) return;
+    cancelling.add(reversal.ref);
+    const entry = entryOfReference(file, book, reversal.reverses ?? "");
+    const pair = entry === undefined ? [reversal] : [reversal, postingAt(file, entry)];
+    for (const [name, text] of pair.filter(({ day }) => from <= day && day <= to).flatMap(({ legs }) => legs)) {
+      const key = keyOfAccount(name, depth);
+      const { debits, credits } = sums.get(key) ?? nothingUndone;
+      const units = BigInt(text);
+      sums.set(key, units > 0n ? { debits: debits + units, credits } : { debits, credits: credits + units });
+    }
+  });
+  return sums;
+}
+
+/** Joined by the lowest character, which gives the order of a tree. */
+function keyOfAccount(name: string, depth: number | undefined): string {
+  return name.split(":", depth).join("\0");
+}
+
 export type BalanceRequest = {
+  readonly undone?: ReadonlyMap<string, Undone>;
   readonly depth: number | undefined;
   readonly search: string;
   /** Default: the balance in the state. */
@@ -103,14 +140,15 @@ export type BalanceRequest = {
 export async function readBalances(
   source: StateAt,
   book: Book,
-  { depth, search, figuresOf }: BalanceRequest,
+  { depth, search, figuresOf, undone }: BalanceRequest,
 ): Promise<Balances["balances"]> {
   const show = (units: bigint): string => showAmount(units, book.decimals);
+  const showUndone = (part: Undone | undefined) =>
+    part && { undoneDebits: show(part.debits), undoneCredits: show(part.credits) };
   const debitable = await readDebitable(source, book);
   const sums = new Map<string, Figures & { readonly row: AccountRow }>();
   for await (const row of inSlices(await readAccounts(source, book))) {
-    // Joined by the lowest character, which gives the order of a tree.
-    const key = row.name.split(":", depth).join("\0");
+    const key = keyOfAccount(row.name, depth);
     if (!fold(key.replaceAll("\0", ":")).includes(fold(search))) continue;
     const { balance, opening, debits = 0n }: Figures = (await figuresOf?.(row)) ?? row;
     const sum = { balance: 0n, opening: 0n, debits: 0n, ...sums.get(key) };
@@ -126,6 +164,7 @@ export async function readBalances(
         debits: show(debits),
         credits: show(balance - opening - debits),
       }),
+      ...showUndone(undone?.get(key)),
       balance: show(balance),
       ...(depth === undefined && { owner: row.owner }),
       ...(depth === undefined && debitable.has(row.name) && { allowsDebits: true }),

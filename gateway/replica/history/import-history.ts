@@ -1,6 +1,6 @@
 /**
- * Gives a gateway the entries that it lacks, from nodes' ledgers, archives and backups. Each gap is replayed from a certified state into a
- * new volume, which a running gateway finds by itself.
+ * Gives a gateway the entries that it lacks, from nodes' ledgers, archives, backups and other gateways. Each gap is replayed from a
+ * certified state into a new volume, which a running gateway finds by itself.
  *
  * Rule  the gateway's present files are only read
  */
@@ -23,12 +23,14 @@ import { openReplica } from "../replica.ts";
 import { openResults } from "../results.ts";
 import { withoutNodes } from "./follow-files.ts";
 import { isPast } from "./keep-history.ts";
+import { genesesIn, isGatewayData, openGatewayCopies } from "./other-gateway.ts";
 import { openResultsCopies, type ResultsCopy } from "./results-copy.ts";
 import { adoptVolume, type Era, erasOf, linkFile, markOf, resultsName, saveChanges, setMark } from "./volume-files.ts";
 
 export type ImportOptions = Trust & {
   /** The gateway's data folder. */
   readonly data: string;
+  /** Ledger files, and other gateways' data folders. */
   readonly files: readonly string[];
   /** They may include the geneses of the clusters from which this one was recovered. */
   readonly geneses: readonly Genesis[];
@@ -61,9 +63,10 @@ type Sources = {
 export async function importHistory(options: ImportOptions): Promise<Imported> {
   const { data, verify, onWarning } = options;
   using opened = new DisposableStack();
-  const eras = erasOf(data, options.genesis, options.geneses);
+  const gateways = options.files.filter(isGatewayData);
+  const eras = erasOf(data, options.genesis, [...options.geneses, ...gateways.flatMap(genesesIn)]);
   const run: Run = { ...options, scratch: openScratch(data, opened), added: [], had: [] };
-  const unused = new Map(options.files.map((file) => [file, ""]));
+  const unused = new Map(options.files.map((file) => [file, `${file} has no entries of this cluster`]));
   const all: Sources[] = [];
   for (const era of eras.toReversed()) {
     if (era.genesis === undefined) {
@@ -71,12 +74,19 @@ export async function importHistory(options: ImportOptions): Promise<Imported> {
       continue;
     }
     const trust = { genesis: era.genesis, verify };
-    const files = [...unused.keys()].flatMap((file) => {
-      const copy = openLogCopy(file, trust);
-      if (copy.ok) unused.delete(file);
-      else unused.set(file, copy.reason);
-      return copy.ok ? opened.use(copy.value) : [];
-    });
+    const files: LogCopy[] = [...unused.keys()]
+      .filter((file) => !gateways.includes(file))
+      .flatMap((file) => {
+        const copy = openLogCopy(file, trust);
+        if (copy.ok) unused.delete(file);
+        else unused.set(file, copy.reason);
+        return copy.ok ? opened.use(copy.value) : [];
+      });
+    for (const folder of gateways) {
+      const copies = openGatewayCopies(folder, trust, opened);
+      if (copies.length > 0) unused.delete(folder);
+      files.push(...copies);
+    }
     all.push(checkSources(run, { era, trust, own: openResultsCopies(data, era.cluster, opened) }, files));
   }
   for (const reason of unused.values()) onWarning(reason);

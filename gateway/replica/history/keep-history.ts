@@ -21,12 +21,14 @@ import { openChanges } from "../changes.ts";
 import { lastIndexOf } from "../chunk.ts";
 import { openReplica, type Replica } from "../replica.ts";
 import type { Results } from "../results.ts";
+import { type Delivery, isRefused, splitGaps } from "./delivery.ts";
 import { gapsFileIn, gapsText } from "./gaps-text.ts";
 import { addVolume, askVolumes, findVolumes, type History, lackedBy, spanOf, type Volume } from "./history.ts";
 import { booksName, newVolume, readChanges, saveChanges } from "./volume-files.ts";
 
 export type Keeping = {
   readonly history: History;
+  readonly delivery: Delivery;
   readonly replica: Replica;
   readonly books: BooksIndex;
   readonly keepEntries: number;
@@ -37,6 +39,8 @@ export type Keeping = {
 type Keeper = Keeping & {
   /** Volumes that cannot be continued, as for lack of a state. */
   readonly failed: Set<Volume>;
+  /** Volumes that began at entry 1 before they were pruned. */
+  readonly shortened: Set<Volume>;
   filling: Volume | undefined;
   reported: string | undefined;
 };
@@ -46,16 +50,26 @@ const lookMs = 1_000;
 const stalledMs = 10_000;
 
 /** The entries that the gateway should have and lacks. Of those that `keepEntries` lets go, it needs only the postings. */
-export function gapsOf({ history, books, keepEntries }: Keeping): readonly Span[] {
+function gapsOf({ history, books, keepEntries }: Keeping): readonly Span[] {
   const lacked = lackedBy(history);
   if (keepEntries === 0) return lacked;
   const needless = uncovered({ first: 1, last: history.live.last - keepEntries }, books.lacked);
   return lacked.flatMap((gap) => uncovered(gap, needless));
 }
 
+export function progressOfGaps(keeping: Keeping): ReturnType<typeof splitGaps> {
+  return splitGaps(keeping.delivery, gapsOf(keeping), originIndexOf(keeping.history.genesis), performance.now());
+}
+
 /** Resolves when the signal has aborted. Never rejects. */
 export async function keepHistory(keeping: Keeping): Promise<void> {
-  const keeper: Keeper = { ...keeping, failed: new Set(), filling: undefined, reported: undefined };
+  const keeper: Keeper = {
+    ...keeping,
+    failed: new Set(),
+    shortened: new Set(),
+    filling: undefined,
+    reported: undefined,
+  };
   await Promise.all([look, fillGaps, prune, keepChanges].map((job) => repeat(keeper, job)));
 }
 
@@ -77,8 +91,9 @@ async function look(keeper: Keeper): Promise<void> {
   readEarlierPostings(books);
   if (!replica.progress().isReady || books.isFilling || keeper.filling !== undefined) return;
   for (const volume of history.volumes) if (isCopied(history, volume)) removeVolume(history, volume);
-  const text = gapsText(gapsOf(keeper)) ?? "";
-  if (text === keeper.reported) return;
+  const { gaps, history: fetching } = progressOfGaps(keeper);
+  const text = gapsText(gaps) ?? "";
+  if (text === keeper.reported || (text === "" && fetching !== undefined)) return;
   if (text === "") rmSync(gapsFileIn(history.data), { force: true });
   else writeFileSync(gapsFileIn(history.data), `${text}\n`);
   if (text !== "") onNote("warn", `the gateway ${text}`);
@@ -111,7 +126,7 @@ function removeVolume(history: History, volume: Volume): void {
   history.seen.delete(volume.folder);
 }
 
-/** By the same rule as a node, but without archives. A volume goes as a whole, unless it is needed to fill a gap. */
+/** By the same rule as a node, but without archives. An old volume goes as a whole, unless it is needed to fill a gap. */
 async function prune(keeper: Keeper): Promise<void> {
   const { history, replica, books, keepEntries, signal } = keeper;
   const { live, data } = history;
@@ -119,20 +134,41 @@ async function prune(keeper: Keeper): Promise<void> {
   // A replay still needs the entries after the applied one.
   const reached = Math.min(live.last, replica.state.appliedIndex()) as LogIndex;
   const upTo = prunePoint(keptCheckpoints(data), reached, keepEntries);
-  const oldest = live.chunkAt(live.first);
-  const isDue = oldest !== undefined && lastIndexOf(oldest) <= upTo && !live.awaitsTime(upTo);
-  if (isDue && (await releaseEntries(books, { first: live.first, last: upTo }))) {
-    for (let hasMore = true; hasMore && !signal.aborted; await nextTurn()) {
-      const until = performance.now() + applyMs;
-      while (hasMore && performance.now() < until) hasMore = live.prune(upTo);
-    }
-  }
+  await pruneUpTo(keeper, live, upTo);
   for (const volume of history.volumes) {
+    await pruneBeginning(keeper, volume, reached - keepEntries);
+    if (signal.aborted || !history.volumes.includes(volume)) continue;
     const span = spanOf(volume);
     const isNeeded = (): boolean =>
       signal.aborted || volume === keeper.filling || gapsOf(keeper).some(({ last }) => last >= span.first);
     if (volume.results.last > reached - keepEntries || isNeeded()) continue;
     if ((await releaseEntries(books, span)) && !isNeeded()) removeVolume(history, volume);
+  }
+}
+
+/** Otherwise a new gateway would need disk space for the whole log. The volume can still be continued from its checkpoints. */
+async function pruneBeginning(keeper: Keeper, volume: Volume, limit: number): Promise<void> {
+  const { history, books, shortened } = keeper;
+  const { folder, results } = volume;
+  if (keeper.signal.aborted || volume.isDamaged || volume.era.end !== undefined || !history.volumes.includes(volume))
+    return;
+  // Entries that the books have not read would count as a gap again.
+  const unread = books.lacked.find(({ last }) => last >= results.first)?.first ?? books.range.last + 1;
+  const upTo = Math.min(prunePoint(keptCheckpoints(folder), results.last, 1), limit, unread - 1) as LogIndex;
+  if (upTo < Math.max(results.first, 1)) return;
+  if (results.first === 1) shortened.add(volume);
+  await pruneUpTo(keeper, results, upTo);
+}
+
+async function pruneUpTo({ history, books, signal }: Keeper, results: Results, upTo: LogIndex): Promise<void> {
+  const oldest = results.chunkAt(results.first);
+  const isDue = oldest !== undefined && lastIndexOf(oldest) <= upTo && !results.awaitsTime(upTo);
+  if (!isDue || !(await releaseEntries(books, { first: results.first, last: upTo }))) return;
+  const isOpen = (): boolean =>
+    results === history.live || history.volumes.some((volume) => volume.results === results);
+  for (let hasMore = true; hasMore && !signal.aborted && isOpen(); await nextTurn()) {
+    const until = performance.now() + applyMs;
+    while (hasMore && performance.now() < until) hasMore = results.prune(upTo);
   }
 }
 
@@ -147,34 +183,44 @@ async function keepChanges({ history, replica }: Keeper): Promise<void> {
 }
 
 async function fillGaps(keeper: Keeper): Promise<void> {
-  const { history, replica, failed, signal } = keeper;
+  const { history, delivery, replica, failed, signal } = keeper;
   const [[era], origin] = [history.eras, originIndexOf(history.genesis)];
-  if (era === undefined || !replica.progress().isReady) return;
+  const { isReady, committed } = replica.progress();
+  // The nodes are not to blame for the time that the replica's own replay takes.
+  if (!isReady && committed !== undefined) delivery.advancedAt = performance.now();
+  if (era === undefined || !isReady) return;
+  const refused: Span[] = [];
   for (const gap of gapsOf(keeper).filter(({ last }) => last > origin)) {
     const first = Math.max(gap.first, origin + 1);
     const before = history.volumes.filter((one) => one.era.end === undefined && one.results.last < first);
     const [nearest] = before
       .filter((one) => !one.isDamaged && !failed.has(one))
       .sort((a, b) => b.results.last - a.results.last);
-    const canBegin = origin === 0 && !before.some((one) => failed.has(one) && one.results.first <= 1);
-    if (signal.aborted || (nearest === undefined && !canBegin)) continue;
-    if (!(await isOffered(replica, nearest?.results)) || signal.aborted) continue;
-    const volume = nearest ?? addVolume(history, era, newVolume(era.folder));
-    if (volume !== undefined && history.volumes.includes(volume))
+    const canBegin =
+      origin === 0 && !before.some((one) => failed.has(one) && (one.results.first <= 1 || keeper.shortened.has(one)));
+    const offered = (nearest !== undefined || canBegin) && (await isOffered(replica, nearest?.results));
+    if (signal.aborted) return;
+    const volume = offered ? (nearest ?? addVolume(history, era, newVolume(era.folder))) : undefined;
+    if (volume !== undefined && history.volumes.includes(volume)) {
+      delivery.refused = [...refused, ...(delivery.refused ?? []).filter((later) => later.first > gap.last)];
       return fill(keeper, volume, { first, last: gap.last });
+    }
+    if (offered === false || isRefused(delivery, gap)) refused.push(gap);
   }
+  delivery.refused = refused;
 }
 
-/** Whether a node sends the entry that follows these. */
-async function isOffered({ newest, probe }: Replica, results: Results | undefined): Promise<boolean> {
+/** Whether a node sends the entry that follows these; undefined if none answers. */
+async function isOffered({ newest, probe }: Replica, results: Results | undefined): Promise<boolean | undefined> {
   const { validators, standbys } = newest().configuration;
   const [last, hash] = [results?.last ?? 0, results?.hashAt(results.last)];
   const answers = await Promise.all([...validators, ...standbys].map(({ id }) => probe(id as NodeId, last + 1)));
+  if (answers.every((answer) => answer === undefined)) return undefined;
   return answers.some((one) => one?.header.commit && sameBytes(one.header.prevHash, hash ?? one.header.prevHash));
 }
 
 async function fill(keeper: Keeper, volume: Volume, gap: Span): Promise<void> {
-  const { replica, onNote, signal, failed } = keeper;
+  const { replica, delivery, onNote, signal, failed } = keeper;
   const { folder, results } = volume;
   await using cleaning = new AsyncDisposableStack();
   failed.add(volume);
@@ -187,22 +233,30 @@ async function fill(keeper: Keeper, volume: Volume, gap: Span): Promise<void> {
     onNote: () => undefined,
   });
   keeper.filling = volume;
+  delivery.current = gap;
   cleaning.defer(async () => {
+    delivery.current = undefined;
     await filler.close();
     keeper.filling = undefined;
   });
-  filler.giveWay(1);
   onNote("info", `fetching ${spansText([gap])} from the nodes`);
   let [seen, seenAt] = [filler.progress().applied, performance.now()];
+  let before = { last: results.last, at: performance.now() };
   while (!isPast(results, gap.last) && (await sleep(20, true, { signal }).catch(() => false))) {
     const { applied, failure } = filler.progress();
     if (failure !== undefined) throw new Error(`${folder}: ${failure}`);
+    const now = performance.now();
+    if (results.last > before.last) delivery.advancedAt = now;
+    // No node is asked while the volume's stored entries are replayed.
+    else if (applied < results.last) delivery.advancedAt += now - before.at;
+    before = { last: results.last, at: now };
     if (performance.now() < seenAt + stalledMs) continue;
     if (applied === seen) break;
     [seen, seenAt] = [applied, performance.now()];
     onNote("info", `fetching ${spansText([gap])}: at entry ${applied}`);
   }
   failed.delete(volume);
+  if (results.last >= gap.last) onNote("info", "the earlier entries are fetched");
 }
 
 /** True once the results have this entry, with the later reports and the certificate that its receipt needs. */

@@ -84,7 +84,7 @@ function replaceFile(file: string, text: string): void {
   renameSync(`${file}.${process.pid}`, file);
 }
 
-export function readChanges({ folder }: Era): SavedChanges {
+export function readChanges({ folder }: Pick<Era, "folder">): SavedChanges {
   const read = unlessDamaged(() => JSON.parse(readFileSync(join(folder, "changes.json"), "utf8")));
   return read ?? { index: 0, changes: [] };
 }

@@ -4,7 +4,7 @@
  * Rule  a reader that continues from the last position that it has received gets each wanted entry once. A position is the index of an
  *       entry, or a mark that says how far the log has no further wanted entry.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { LogIndex } from "../../../wire/types.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, serverSentType } from "../../http/route.ts";
@@ -12,6 +12,7 @@ import { aliveMs, positionMs } from "../../limits.ts";
 import { type Chunk, lastIndexOf } from "../chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "../entry-text.ts";
 import type { Freshness } from "../fresh-reads.ts";
+import { volumesWith } from "../history/history.ts";
 import { Missing } from "../history/joined-results.ts";
 import { endOf } from "../time-range.ts";
 
@@ -58,14 +59,21 @@ export function gone(first: LogIndex): Answer {
 
 /** The next chunk that may have a wanted entry with an index in [from, to], or the gap that may. */
 export function chunkFrom(
-  { results }: Freshness,
+  { results, progress }: Freshness,
   from: number,
   { row }: Filter,
   to: number,
 ): Chunk | Missing | undefined {
   const index = row === undefined ? Math.max(from, 1) : results.nextChangeOf(row, Math.max(from, 1));
   try {
-    return index > to ? undefined : results.chunkAt(index as LogIndex);
+    const chunk = index > to ? undefined : results.chunkAt(index as LogIndex);
+    const { history } = results;
+    if (chunk === undefined || history === undefined || index >= history.live.first) return chunk;
+    // Times come from later entries. Without them, `since` and `until` would skip the entries just before a gap.
+    const last = lastIndexOf(chunk);
+    const timedUpTo = volumesWith(history, last)[0]?.results.timedUpTo ?? last;
+    const awaitsTime = last > timedUpTo && results.timeOf(last) === undefined;
+    return awaitsTime && progress().history !== undefined ? new Missing(history, last) : chunk;
   } catch (error) {
     if (error instanceof Missing) return error;
     throw error;
@@ -98,6 +106,12 @@ export async function* eventStream(
         return;
       }
       const chunk = chunkFrom(replica, next, filter, end.index);
+      if (chunk instanceof Missing && replica.progress().history !== undefined) {
+        // The reader has overtaken the entries that are being fetched.
+        yield form.mark(next, results.last);
+        await sleep(positionMs, undefined, { signal }).catch(() => undefined);
+        continue;
+      }
       if (chunk instanceof Missing) {
         yield form.failure(String(chunk.answer.content));
         return;

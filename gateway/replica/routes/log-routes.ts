@@ -147,7 +147,7 @@ function startOf({ results, progress }: Freshness, wanted: number, { since }: Se
   const skipped = time === undefined ? 0 : firstSince(results, time);
   // Pruned entries are not missed if the first one here is too early, or has no time.
   if (skipped > results.first) return Math.max(start, skipped);
-  if (start >= results.first) return start;
+  if (start >= (wanted < 0 ? unbrokenFrom(results) : results.first)) return start;
   return gone(results.first);
 }
 

@@ -12,7 +12,7 @@ import { reportedEntryOf } from "../entry-receipt.ts";
 import { waitForReplica } from "../fresh-reads.ts";
 import { askVolumes } from "../history/history.ts";
 import { readChanges } from "../history/volume-files.ts";
-import { behind } from "../progress.ts";
+import { behind, stillFetching } from "../progress.ts";
 import { earlierProof, waitForProof } from "../proof.ts";
 import type { StartedReplica } from "../start-replica.ts";
 import { gone } from "./event-stream.ts";
@@ -67,6 +67,9 @@ async function receiptAnswer(replica: StartedReplica, index: number, signal: Abo
     ? undefined
     : askVolumes(history, index, (one) => reportedEntryOf(one.results, one.genesis, index));
   if (earlier !== undefined) return withChanges(replica, index, earlier);
+  // The reports that prove its result may be among the entries that are being fetched.
+  const early = index < results.first ? stillFetching(progress()) : undefined;
+  if (early !== undefined) return early;
   if (index < results.first)
     return withChanges(replica, index, { proof: await earlierProof(history, index as LogIndex) });
   const isKnown = index <= Math.max(written.index, progress().committed ?? 0);

@@ -20,6 +20,7 @@ const cases: readonly (readonly [string, Partial<Place>, ReturnType<typeof choos
   ["one node on two processors", { nodes: 1 }, "single"],
   ["one node on three processors", { processors: 3, nodes: 1 }, "packed"],
   ["a slow disk", { syncMs: () => 2.1 }, "packed"],
+  ["syncs that are slow since 32 nodes start at once", { nodes: 32, syncMs: () => 50 }, "single"],
   ["a disk that refuses writes", { syncMs: () => Number.POSITIVE_INFINITY }, "packed"],
   ["commands that take long", { longCommands: () => true }, "packed"],
   ["four nodes on eight processors", { processors: 8 }, "single"],

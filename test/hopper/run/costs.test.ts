@@ -1,7 +1,7 @@
 /** Gas: the table of costs, and the time that gas pays for. */
 import test from "ava";
-import { gasCases } from "../../../bench/harness/gas-cases.ts";
-import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../../bench/harness/gas-price.ts";
+import { gasCases } from "../../../bench/parts/gas-cases.ts";
+import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../../bench/parts/gas-price.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { costTableHash, costTableText, rules1 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";

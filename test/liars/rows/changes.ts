@@ -166,6 +166,7 @@ export const changes: readonly Behaviour[] = [
   {
     ...changing,
     id: "A20",
+    options: oftenChanging,
     family: "leaders",
     name: "a leader with an admin's key appends changes with too few approvals, with one approval twice, and for another base",
     mustObserve: "none takes effect, and honest nodes keep evidence",

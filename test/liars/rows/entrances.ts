@@ -29,6 +29,7 @@ async function atEntrance(limits: Partial<Limits>, row: (entrance: Entrance) => 
     const honest = await entrance.peer();
     honest.write(framed(frameOf(greetingOf(1 as NodeId, self))));
     await waitUntil("it is known whose the honest connection is", () => entrance.receiver.peers.all.size > 0);
+    must(entrance.passed.splice(0).length === 1, "the greeting was not passed on");
     const count = await row(entrance);
     const before = entrance.passed.length;
     honest.write(framed(vote(1_000_000)));

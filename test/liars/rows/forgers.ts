@@ -227,6 +227,7 @@ export const forgers: readonly Behaviour[] = [
   {
     ...forging,
     id: "A3",
+    needsDirectVotes: true,
     name: "honest messages with another domain tag, cluster or kind",
     mustObserve: "refused before or by the signature check; no state changes",
     lie: (stage) => {

@@ -96,7 +96,7 @@ function whileLeading(stage: Stage, trick: (envelope: Envelope) => readonly Said
 }
 
 /** Commands wait for the reigns of all liars at most, each in a term whose timers are twice as long as before. */
-function waitsAtMost(sight: Sight, ms: number): void {
+export function waitsAtMost(sight: Sight, ms: number): void {
   for (const [payload, { sentMs, committedMs }] of sight.story.commands) {
     const waited = (committedMs ?? Number.POSITIVE_INFINITY) - sentMs;
     must(waited <= ms, `${payload} was committed after ${Math.round(waited)} ms, ${ms} ms are the most`);

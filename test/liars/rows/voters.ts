@@ -1,5 +1,6 @@
 /** Liars in elections: votes, candidacies, terms and proofs that are not what they seem: B09-B15, A2, A8-A11. */
 import { endorsementsOf } from "../../../wire/certificate.ts";
+import { encodeSigned } from "../../../wire/envelope.ts";
 import type {
   ElectionProof,
   LogIndex,
@@ -263,9 +264,9 @@ export const voters: readonly Behaviour[] = [
         const term = (proof.term + claimedTermMin) as Term;
         claim(stage, term, proof, honest);
         claim(stage, term, { ...proof, term, leader: liar }, honest);
-        const other = lair.sign(liar, { $case: "timeout", value: { term, node: liar } }).slice();
-        const at = Buffer.from(other).indexOf(Buffer.from(lair.members.cluster));
-        other[at] = (other[at] ?? 0) ^ 1;
+        const otherCluster = lair.members.cluster.map((byte) => byte ^ 1) as typeof lair.members.cluster;
+        const timeout = encodeSigned(otherCluster, liar, { $case: "timeout", value: { term, node: liar } });
+        const other = lair.signBytes({ kind: "node", id: liar }, "timeout", timeout);
         for (const node of honest) lair.send(liar, node, other);
         tell("showed another election's proof");
       });
@@ -375,6 +376,7 @@ export const voters: readonly Behaviour[] = [
   {
     ...electing,
     id: "A11",
+    needsDirectVotes: true,
     name: "vetoes: refusals with invented locks, votes for another log, acknowledgements of a huge index",
     mustObserve: "elections and commits still succeed",
     liars: allOfThem,

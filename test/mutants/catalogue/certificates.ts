@@ -3,6 +3,24 @@ import type { Mutant } from "../mutant.ts";
 
 export const certificateMutants: readonly Mutant[] = [
   {
+    name: "passed-certificate-unchecked",
+    breaks: "a follower trusts the certificates that its leader passes on",
+    file: "actors/receiver/admission.ts",
+    find: "if (end === undefined) return [];",
+    replace: "if (end === undefined || passedCertificateIn(body) !== undefined) return [];",
+    liars: "A28",
+    observes: true,
+  },
+  {
+    name: "passed-lock-commits",
+    breaks: "a replication certificate from the leader counts as a commit certificate",
+    file: "actors/vote-mail.ts",
+    find: "of: end.$case",
+    replace: 'of: "commit"',
+    options: { throughLeader: "all" },
+    liars: false,
+  },
+  {
     name: "majority-quorum",
     breaks: "a quorum is a majority, as in Raft (S-01)",
     file: "wire/quorum.ts",
@@ -137,26 +155,26 @@ export const certificateMutants: readonly Mutant[] = [
     breaks: "votes for different logs at one index count together (S-07)",
     file: "consensus/evidence-book.ts",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    find: "const point = `${place} ${textOfBytes(hash)}`;",
-    replace: "const point = place;",
+    find: "return `${place} ${textOfBytes(hash)}`;",
+    replace: "return place;",
   },
   {
     name: "book-without-term",
     breaks: "votes of different terms count together (S-07)",
     file: "consensus/evidence-book.ts",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    find: "const place = `${kind} ${term} ${index}`;",
+    find: "return `${kind} ${term} ${index}`;",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    replace: "const place = `${kind} ${index}`;",
+    replace: "return `${kind} ${index}`;",
   },
   {
     name: "book-without-kind",
     breaks: "AERs count as CVs (B18)",
     file: "consensus/evidence-book.ts",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    find: "const place = `${kind} ${term} ${index}`;",
+    find: "return `${kind} ${term} ${index}`;",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    replace: "const place = `${term} ${index}`;",
+    replace: "return `${term} ${index}`;",
   },
   {
     name: "clients-unchecked-in-appends",

@@ -10,7 +10,7 @@ export const changeMutants: readonly Mutant[] = [
     ...changing,
     name: "leader-goes-on-after-a-change",
     breaks: "a leader proposes entries after an uncommitted change",
-    file: "consensus/lead.ts",
+    file: "consensus/pacing/batching.ts",
     find: "endsInChange(state) || ",
     replace: "",
   },

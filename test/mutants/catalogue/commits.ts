@@ -9,6 +9,8 @@ export const commitMutants: readonly Mutant[] = [
     file: "actors/receiver/frames.ts",
     find: 'if (entrance === "peer" && admitted.opened?.signer === state.config.self) {',
     replace: 'if (entrance === "peer" && frame.length === 0) {',
+    // After losses nodes ask for entries, and a liar can play those requests back.
+    options: { nodes: 4, loss: 0.3, coreOnly: false },
   },
   {
     name: "acknowledges-after-displacing",

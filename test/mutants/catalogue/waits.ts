@@ -11,7 +11,7 @@ export const waitMutants: readonly Mutant[] = [
     breaks: "commands that a leader takes back return to the pool as new ones",
     file: "consensus/log.ts",
     find: "removed, withdrawEntries(state, from),",
-    replace: "removed, state.tick,",
+    replace: "removed, Math.max(withdrawEntries(state, from), state.tick),",
     liars: "A24",
     observes: true,
   },

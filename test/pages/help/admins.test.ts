@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { cover, example, given, run, startNode } from "./terminal.ts";
+import { copyFromCheckout, cover, example, given, run, startNode, startOver } from "./terminal.ts";
 
 cover("admins");
 
@@ -73,3 +73,15 @@ given("a passphrase command", () => {
   );
 });
 example("juno keys encrypt juno-data/node0/key.pem", /BEGIN ENCRYPTED/, { effect: "cat juno-data/node0/key.pem" });
+
+given(
+  "a cluster with an application",
+  startOver,
+  () => copyFromCheckout("examples/key-value/store.mjs", "store.mjs"),
+  () => writeFileSync("store2.mjs", `${readFileSync("store.mjs")}export const commandMs = 1;`),
+  "juno init -n 1 --application store.mjs",
+  () => startNode("node0"),
+);
+example("juno application show", /SHA-256 \w{64} is in force/);
+example("juno application add store2.mjs", /application-\w{64}\.mjs/);
+example("juno application upgrade store2.mjs", /in force already/, { effect: "juno application upgrade store2.mjs" });

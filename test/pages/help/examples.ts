@@ -7,7 +7,7 @@ import { runJunoHere } from "../../cli/juno-here.ts";
 export type Topic = "admins" | "bench" | "clusters" | "contracts" | "hopper" | "nodes" | "storage";
 
 export const topics: Readonly<Record<Topic, readonly Verb[]>> = {
-  admins: ["client", "admin", "keys", "change", "rules", "publishers", "quota", "demo", "readonly"],
+  admins: ["client", "admin", "keys", "change", "rules", "application", "publishers", "quota", "demo", "readonly"],
   bench: ["bench"],
   clusters: ["up", "down", "status", "repl", "send", "init", "found", "config", "export", "version"],
   contracts: ["new", "contract", "books", "deal", "entries", "mirror", "receipt", "verify"],

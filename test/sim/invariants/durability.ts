@@ -1,6 +1,7 @@
 /** Invariants of the disk. */
 import { createNodeStateMachine } from "../../../cluster/replica/node-state-machine.ts";
 import { requestWindowWidth } from "../../../consensus/request-window.ts";
+import { nothingMore } from "../../../consensus/state.ts";
 import { isContractCommand } from "../../../state-machine/contract-command.ts";
 import { parse } from "../../../state-machine/demo/parse.ts";
 import { encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
@@ -34,6 +35,8 @@ export function durableBeforeSent(): Invariant {
           // more, and this node gives no other in the term. The commit itself may be written later.
           const committed = Math.max(node.disk.commitIndex(), node.actors?.consensus.core.tail.base ?? 0);
           if (committed >= index) return;
+          // That chain may also be shorter. The vote then equals one that left before the commit, and was slow on its way.
+          if (durable.acknowledged?.term === term && durable.acknowledged.index === nothingMore) return;
           const own = node.disk.hashAt(index);
           if (own === undefined) broken(name, `node ${node.id} acknowledges ${index} without having it`);
           if (!sameBytes(own, hash) && durable.acknowledged?.term === term) {

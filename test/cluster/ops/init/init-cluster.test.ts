@@ -19,7 +19,7 @@ async function made(t: ExecutionContext, nodes: number) {
   return result.value;
 }
 
-for (const nodes of [1, 4, 32]) {
+for (const nodes of [1, 4, 64]) {
   test(`a cluster of ${nodes} nodes: every configuration reads back, every key is in the genesis`, async (t) => {
     const layout = await made(t, nodes);
     const founding = readGenesisFile(layout.genesis);
@@ -72,11 +72,11 @@ test("admins have a folder each, and a genesis with their threshold", async (t) 
   t.regex(wrong.ok ? "" : wrong.reason, /^threshold: 2 of 1 admins cannot approve a change; give/);
 });
 
-test("numbers of nodes outside of 1 to 32 are refused, and so is a folder with a cluster", async (t) => {
+test("numbers of nodes outside of 1 to 64 are refused, and so is a folder with a cluster", async (t) => {
   const { dir } = await made(t, 1);
-  for (const nodes of [0, 33]) {
+  for (const nodes of [0, 65]) {
     const result = await initCluster({ dir: join(dir, "other"), nodes, clients: 1 });
-    t.regex(result.ok ? "" : result.reason, /32/);
+    t.regex(result.ok ? "" : result.reason, /64/);
   }
   const again = await initCluster({ dir, nodes: 1, clients: 1 });
   t.regex(again.ok ? "" : again.reason, /already exists; choose another folder/);

@@ -1,0 +1,52 @@
+/** Ratios of clusters whose leader ends, or whose links are narrow. */
+import { nodeDefaults } from "../../../config/node-config.ts";
+import { demoOf, type Workload } from "../../harness/workloads.ts";
+import { measureOnHosts } from "../../links/hosts-part.ts";
+import { namespacesObstacle } from "../../links/network-namespace.ts";
+import { endLeader, recoveryOf } from "../../recovery.ts";
+import { inTurn, type RatioGroup } from "./group.ts";
+
+/** Each run starts two clusters. */
+const leaderRunsMax = 3;
+
+export const leaderRatios: RatioGroup = {
+  names: [
+    "longest wait when the leader is stopped / election timeout",
+    "longest wait when the leader is killed / election timeout",
+  ],
+  measure: async (session, { runs }) => {
+    const [shortestMs] = nodeDefaults(0, "node0").consensus.electionTimeoutMs;
+    const msOf = (by: "SIGTERM" | "SIGKILL") => async () => {
+      const end = { nodes: 4, rate: 200, by, secondsBefore: 1, secondsAfter: 1 };
+      const { loop, killedMs } = await endLeader(end, session);
+      const recovery = recoveryOf(loop.answers, killedMs);
+      if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0)
+        throw new Error(`commands were refused or not answered after ${by} to the leader`);
+      return recovery.longestMs;
+    };
+    const sides = { stopped: msOf("SIGTERM"), killed: msOf("SIGKILL") };
+    const ms = await inTurn(
+      sides,
+      "ms of the longest wait",
+      { runs: Math.min(runs, leaderRunsMax), warmUps: 0 },
+      session,
+    );
+    return [ms("stopped"), ms("killed")].map((all) => all.map((one) => one / shortestMs));
+  },
+};
+
+/** Clients that wait long send their commands to all validators, and their answers are large. */
+const manyClients: Workload = { name: "money", keys: 256, accounts: 2000 };
+
+export const linkRatios: RatioGroup = {
+  names: ["elections in a flood over links of 10 Mbit/s"],
+  obstacle: namespacesObstacle,
+  measure: async (session, { commands }) => {
+    const electionsIn = async (workload: Workload, count: number): Promise<number> => {
+      const sizes = { commands: count, alone: 10, runs: 1, warmUp: 0 };
+      const job = { nodes: 4, network: { mbit: 10, delayMs: 0 }, workloads: [workload], sizes };
+      return (await measureOnHosts(job, session)).elections;
+    };
+    return [[(await electionsIn(demoOf(1), 2 * commands)) + (await electionsIn(manyClients, commands))]];
+  },
+};

@@ -1,0 +1,49 @@
+/** Rough durations of benchmarks, from the costs on the slow machine of docs/performance.md. Only the opening message uses them. */
+import { availableParallelism } from "node:os";
+import type { Flood } from "./generator.ts";
+import { warmUpCommands, warmUpSecondsMax } from "./measure-flood.ts";
+import { type WarmUp, warmUpSecondsMin } from "./warm-up.ts";
+import type { Workload } from "./workloads.ts";
+
+type Size = { readonly nodes: number; readonly workload: Workload };
+
+/** Minutes with the default flags, of the verbs that compute no estimate. */
+export const usualMinutes: Readonly<Record<string, number>> = {
+  against: 25,
+  books: 20,
+  check: 20,
+  gas: 1,
+  history: 5,
+  hopper: 1,
+  micro: 2,
+  peers: 22,
+};
+
+export function durationText(seconds: number): string {
+  return seconds < 90 ? "a minute or less" : `about ${Math.round(seconds / 60)} minutes`;
+}
+
+/** Nodes and generator for each core, if they have to share. */
+function crowding(nodes: number): number {
+  return Math.max(1, (nodes + 1) / availableParallelism());
+}
+
+function rateOf({ nodes, workload }: Size): number {
+  return (workload.keys > 16 ? 2200 : 8000) / crowding(nodes);
+}
+
+export function startSecondsOf({ nodes, workload }: Size): number {
+  return crowding(nodes) * (2 + (workload.file === undefined ? workload.accounts / 20_000 : 0));
+}
+
+export function floodSecondsOf(size: Size, floods: readonly Flood[]): number {
+  return floods.reduce(
+    (sum, { seconds = Infinity, count = Infinity }) => sum + 1 + Math.min(seconds, count / rateOf(size)),
+    0,
+  );
+}
+
+export function warmUpSecondsOf(size: Size, floods: readonly Flood[], extent: WarmUp): number {
+  if (extent !== "steady") return floods.length * floodSecondsOf(size, [{ batched: false, ...extent }]);
+  return Math.min(warmUpSecondsMax, warmUpSecondsMin + warmUpCommands / rateOf(size));
+}

@@ -1,0 +1,64 @@
+/** The floods of a variant's turn. `flood`, `throughput`, `scaling`, `first` and `hosts` differ only in what they send and record. */
+
+import type { Settings } from "../report/run-file.ts";
+import { labelled } from "../report/series.ts";
+import { batchCommands, commandsInFlight, type Flood, isPromptFlood, openMin } from "./generator.ts";
+import { type Observed, observe } from "./observe.ts";
+import type { Session } from "./session.ts";
+import type { Entrant } from "./take-turns.ts";
+import { type Sample, watchNodes } from "./watch-nodes.ts";
+import type { Workload } from "./workloads.ts";
+
+export type FloodPreset = Pick<Entrant, "name" | "variant" | "use"> & {
+  readonly runs: number;
+  /** By the name of each way of sending. */
+  readonly floods: Readonly<Record<string, Flood>>;
+  readonly record: (figures: Observed, sending: string, run: number) => void;
+  /** Samples the nodes during each flood. */
+  readonly watch?: { readonly everyMs: number; readonly record: (samples: readonly Sample[], run: number) => void };
+};
+
+export function floodEntrant({ floods, runs, record, watch, ...entrant }: FloodPreset, session: Session): Entrant {
+  const measure: Entrant["measure"] = async (cluster, run) => {
+    const all = Object.entries(floods);
+    for (const [sending, flood] of run === 1 ? all : session.random.shuffled(all)) {
+      const name = labelled(entrant.name, sending);
+      if ((flood.seconds ?? 0) >= 60) session.say(`flooding for ${flood.seconds} s`);
+      const watching = watch && (await watchNodes(cluster, watch.everyMs));
+      try {
+        const figures = await observe(cluster, flood, name, session.journal);
+        record(figures, sending, run);
+        const result = `${Math.round(figures.commandsPerSecond)}/s, p99 ${figures.p99Ms.toFixed(0)} ms`;
+        session.say(`${labelled(`run ${run} of ${runs}`, name)}: ${result}`);
+      } finally {
+        // An interrupted flood keeps its samples too.
+        watching?.stop();
+        if (watching !== undefined) watch?.record(await watching.samples, run);
+      }
+    }
+  };
+  return { ...entrant, floods: Object.values(floods), sampleEveryMs: watch?.everyMs, measure };
+}
+
+/** A flood of batches and one of single commands, both with `open` commands in flight, rounded up to whole batches. */
+export function equalFloods(
+  workload: Workload,
+  given: Omit<Flood, "batched">,
+): Readonly<Record<"batched" | "single", Flood>> {
+  if (isPromptFlood(workload, given))
+    return { batched: { ...given, batched: true }, single: { ...given, batched: false } };
+  const { open = Math.max(openMin, workload.keys), batch = Math.min(batchCommands, open) } = given;
+  const batches = Math.ceil(open / batch);
+  return {
+    batched: { ...given, batched: true, open: batches, batch },
+    single: { ...given, batched: false, open: batches * batch },
+  };
+}
+
+/** The commands in flight, if all floods have the same number. */
+export function inFlightSetting(entrants: readonly Entrant[]): Settings {
+  const [inFlight, ...others] = new Set(
+    entrants.flatMap(({ use, floods }) => floods.map((flood) => commandsInFlight(use.workload, flood))),
+  );
+  return inFlight === undefined || others.length > 0 ? {} : { inFlight };
+}

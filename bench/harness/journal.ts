@@ -1,0 +1,71 @@
+/** The circumstances of a run, collected while it measures. Plain data, so that a measuring process can return it. */
+
+/** A cluster that the run has started. The counts cover its whole life, from its first leader on. */
+export type ClusterRecord = {
+  readonly name: string;
+  /** The layouts of threads that its nodes have. */
+  readonly layouts: readonly string[];
+  readonly timeoutScale: number;
+  elections: number;
+  handOvers: number;
+};
+
+/** How much of each resource a measurement has used, from 0 to 1. */
+export type Usage = {
+  /** Of the busiest machine, including other programs. */
+  readonly cores: number;
+  readonly generator: number;
+  /** Of the busiest thread of any node. */
+  readonly thread: number;
+  /** The part of the time in which the slowest node was syncing. */
+  readonly disk: number;
+  /** Of the thread that delays links. */
+  readonly relays: number;
+  /** Of the leader's link, if its rate is known. */
+  readonly link: number;
+};
+
+/** One run of one measurement. */
+export type Observation = {
+  readonly name: string;
+  readonly usage: Usage;
+  readonly threadName: string;
+  /** The part of this machine that neither the nodes nor the benchmark have used, and that was not idle. */
+  readonly otherPrograms: number;
+  /** A steady rate that was sustained has reached no limit. */
+  readonly load: "flood" | "sustained" | "saturating";
+  readonly leaderChanges: number;
+  readonly cpuUsPerCommand: number;
+};
+
+export type WarmUpRecord = {
+  readonly name: string;
+  readonly commands: number;
+  readonly seconds: number;
+  readonly isWarm: boolean;
+};
+
+/** The part of a journal that the run file keeps. */
+export type Conditions = {
+  readonly clusters: ClusterRecord[];
+  readonly warmUps: WarmUpRecord[];
+  readonly observations: Observation[];
+};
+
+export type Journal = Conditions & {
+  /** Of variants that failed, while the others went on. */
+  readonly errors: string[];
+  readonly logs: { readonly name: string; readonly text: string }[];
+};
+
+export function createJournal(): Journal {
+  return { clusters: [], warmUps: [], observations: [], errors: [], logs: [] };
+}
+
+export function appendJournal(journal: Journal, more: Journal): void {
+  journal.clusters.push(...more.clusters);
+  journal.warmUps.push(...more.warmUps);
+  journal.observations.push(...more.observations);
+  journal.errors.push(...more.errors);
+  journal.logs.push(...more.logs);
+}

@@ -1,0 +1,112 @@
+/** Measures a load together with the use of each resource that could limit it. */
+import { availableParallelism, cpus } from "node:os";
+import type { BenchCluster } from "./bench-cluster.ts";
+import { isSaturated, type Offer } from "./generator.ts";
+import type { Journal, Usage } from "./journal.ts";
+import type { NodeReading } from "./machine.ts";
+import { type FloodFigures, type Generated, measureFlood } from "./measure-flood.ts";
+import { at } from "./workloads.ts";
+
+export type Observable = Generated &
+  Pick<BenchCluster, "readings"> & {
+    readonly isRemote?: boolean;
+    readonly hasRelays?: boolean;
+    /** The rate of each node's link. */
+    readonly mbit?: number | undefined;
+    /** The cores that the nodes are confined to, and whether the generator uses them too. */
+    readonly mask?: { readonly cores: number; readonly isShared: boolean };
+  };
+
+export type Observed = FloodFigures & {
+  /** Commands a second that the busiest sequential thread of any node could handle on a core of its own. */
+  readonly ceiling: number;
+  /** Bytes that the leader has sent to the other nodes, for each command. */
+  readonly leaderBytes: number;
+};
+
+/** Like `measureFlood`, and adds an observation of this name to the journal. */
+export async function observe(cluster: Observable, offer: Offer, name: string, journal: Journal): Promise<Observed> {
+  const before = await cluster.readings();
+  const startedAt = performance.now();
+  const helpersBeforeMs = helperThreadsMs();
+  const cpuBefore = process.cpuUsage();
+  const figures = await measureFlood(cluster, offer);
+  // A flood's rate leaves out the pauses in which a generator signs ahead.
+  const ms = "rate" in offer ? performance.now() - startedAt : (1000 * figures.commands) / figures.commandsPerSecond;
+  const relays = cluster.hasRelays ? (helperThreadsMs() - helpersBeforeMs) / ms : 0;
+  const after = await cluster.readings();
+  const spans = after.map((reading, node) => spanBetween(at(before, node), reading));
+  const threads = spans.flatMap((span) => span.threads).sort((a, b) => b.ms - a.ms);
+  const sequential = threads.filter((thread) => !thread.name.startsWith("verif"));
+  const sentBytes = Math.max(...spans.map((span) => span.sentBytes));
+  // Under a quota or a mask, the machine's other cores are idle but of no use.
+  const { cores, isShared } = cluster.mask ?? { cores: availableParallelism(), isShared: true };
+  const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? figures.busy : 0) + relays;
+  const usage: Usage = {
+    cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),
+    generator: figures.busy,
+    thread: at(threads, 0).ms / ms,
+    disk: Math.max(...spans.map((span) => span.syncMs)) / ms,
+    relays,
+    link: cluster.mbit === undefined ? 0 : (8 * sentBytes) / (1000 * cluster.mbit * ms),
+  };
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const ownMs = (user + system + figures.cpuUsPerCommand * figures.commands) / 1000;
+  const otherPrograms = at(spans, 0).machineBusy - ownMs / (cpus().length * (performance.now() - startedAt));
+  const steadyLoad = "rate" in offer && isSaturated(figures, offer.rate) ? "saturating" : "sustained";
+  journal.observations.push({
+    name,
+    usage,
+    otherPrograms: cluster.isRemote ? 0 : Math.max(0, otherPrograms),
+    threadName: at(threads, 0).name,
+    load: "rate" in offer ? steadyLoad : "flood",
+    leaderChanges: Math.max(...spans.map((span) => span.endedTerms)),
+    cpuUsPerCommand: figures.cpuUsPerCommand,
+  });
+  return {
+    ...figures,
+    ceiling: (1000 * figures.commands) / at(sequential, 0).ms,
+    leaderBytes: sentBytes / figures.commands,
+  };
+}
+
+type Span = {
+  readonly threads: readonly { readonly name: string; readonly ms: number }[];
+  readonly machineBusy: number;
+  readonly syncMs: number;
+  readonly sentBytes: number;
+  readonly endedTerms: number;
+};
+
+function spanBetween(before: NodeReading, after: NodeReading): Span {
+  const growth = (read: (reading: NodeReading) => number | undefined): number =>
+    (read(after) ?? 0) - (read(before) ?? 0);
+  const busyMs = growth(({ coresBusyMs }) => coresBusyMs);
+  // Without /proc, a thread's time includes waits for a core or the disk. It cannot have computed for longer than its process.
+  const processMs = Math.max(
+    1,
+    growth(({ status }) => status.cpuMs),
+  );
+  return {
+    threads: Object.keys(after.threadsMs).map((name) => ({
+      name,
+      ms: Math.min(
+        processMs,
+        growth(({ threadsMs }) => threadsMs[name]),
+      ),
+    })),
+    machineBusy: busyMs / Math.max(1, busyMs + growth(({ coresIdleMs }) => coresIdleMs)),
+    syncMs: 1000 * growth(({ status }) => status.durations?.log_sync_duration?.sum),
+    sentBytes: growth(({ status }) => status.peers.reduce((sum, { sentBytes = 0 }) => sum + sentBytes, 0)),
+    endedTerms:
+      growth(({ status }) => status.counters.endedTerms?.failed) +
+      growth(({ status }) => status.counters.endedTerms?.planned),
+  };
+}
+
+/** Processor time of this process outside its main thread. */
+function helperThreadsMs(): number {
+  const all = process.cpuUsage();
+  const main = process.threadCpuUsage();
+  return (all.user + all.system - main.user - main.system) / 1000;
+}

@@ -1,0 +1,163 @@
+/**
+ * Lets the variants of a benchmark take turns, so that changes in the machine's speed affect all alike.
+ *
+ * A variant's cluster is warmed up once. Between its turns it is suspended, and takes no processor time. If the machine has no room for it,
+ * it is started again for each turn.
+ */
+
+import { totalmem } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { openFilesLimit } from "../../config/open-files.ts";
+import { openFilesOf, requireOpenFiles } from "./bench-cluster.ts";
+import { floodSecondsOf, startSecondsOf, warmUpSecondsOf } from "./durations.ts";
+import type { Flood } from "./generator.ts";
+import { canSuspend } from "./machine.ts";
+import { measureFlood } from "./measure-flood.ts";
+import { reasonOf, type Session } from "./session.ts";
+import { checkUse, startVariant, type Use, type Variant, type VariantCluster } from "./sweep.ts";
+import { type WarmUp, warmUp } from "./warm-up.ts";
+import { watchNodes } from "./watch-nodes.ts";
+import { at } from "./workloads.ts";
+
+/** A variant, and what to do in its turns. */
+export type Entrant = {
+  /** For messages; empty if it is the only one. */
+  readonly name: string;
+  readonly variant: Variant;
+  readonly use: Use;
+  /** The loads of one turn. They also warm the cluster up. */
+  readonly floods: readonly Flood[];
+  /** The estimated time of a turn, if it is not that of `floods`. */
+  readonly turnSeconds?: number;
+  /** If its turns sample the nodes, the warm-up does so too, since that code must be compiled as well. */
+  readonly sampleEveryMs?: number | undefined;
+  readonly measure: (cluster: VariantCluster, run: number) => Promise<void>;
+};
+
+export type Turns = { readonly entrants: readonly Entrant[]; readonly runs: number; readonly warmUp: WarmUp };
+
+/** Resumed processes first run their overdue timers, which may close idle connections. */
+const resumeMs = 200;
+const leadInSeconds = 1;
+/** A client can send more in a second than a large cluster answers in ten. */
+const leadInCommands = 2000;
+
+/** An entrant that fails is named in the journal, and gets no further turn. Rejects if the session is cancelled. */
+export async function takeTurns({ entrants, runs, warmUp: extent }: Turns, session: Session): Promise<void> {
+  for (const { use } of entrants) await checkUse(use);
+  if (session.hosts === undefined) for (const entrant of entrants) requireOpenFiles(connectionsOf(entrant));
+  const staying = stayingOf(entrants, session);
+  const clusters = new Map<Entrant, VariantCluster>();
+  await using cleaning = new AsyncDisposableStack();
+  const stop = async (entrant: Entrant): Promise<void> => {
+    await clusters.get(entrant)?.[Symbol.asyncDispose]();
+    clusters.delete(entrant);
+  };
+  for (const entrant of entrants) cleaning.defer(() => stop(entrant));
+  await inTurns(entrants, runs, session, async (entrant, run) => {
+    const { name, variant, use, floods } = entrant;
+    let stays = false;
+    try {
+      const kept = clusters.get(entrant);
+      const cluster = kept ?? (await startVariant({ ...variant, label: name }, use, session));
+      clusters.set(entrant, cluster);
+      if (kept === undefined) await warmUpAsMeasured(cluster, entrant, extent, session);
+      else if (entrants.length > 1) await resume(cluster, at(floods, 0));
+      await entrant.measure(cluster, run);
+      stays = run < runs && staying.has(entrant);
+      if (!stays) await cluster.finish();
+      else if (entrants.length > 1) cluster.signalAll("SIGSTOP");
+    } finally {
+      if (!stays) await stop(entrant);
+    }
+  });
+}
+
+/** The order of turns, for any kind of variant. The first run keeps the given order, which tables then have. */
+export async function inTurns<Item extends { readonly name: string }>(
+  items: readonly Item[],
+  runs: number,
+  session: Session,
+  measure: (item: Item, run: number) => Promise<void>,
+): Promise<void> {
+  const left = new Set(items);
+  for (let run = 1; run <= runs; run++) {
+    for (const item of run === 1 ? items : session.random.shuffled([...left])) {
+      try {
+        await measure(item, run);
+      } catch (error) {
+        session.signal.throwIfAborted();
+        const reason = `${item.name && `${item.name}: `}${reasonOf(error)}`;
+        session.journal.errors.push(reason);
+        left.delete(item);
+        if (left.size > 0) session.say(`${reason}; going on with the others`);
+      }
+      if (run === runs) left.delete(item);
+      if (left.size > 0) await session.saveSoFar();
+    }
+  }
+}
+
+async function warmUpAsMeasured(
+  cluster: VariantCluster,
+  { name, floods, sampleEveryMs }: Entrant,
+  extent: WarmUp,
+  session: Session,
+): Promise<void> {
+  const watch = sampleEveryMs === undefined ? undefined : await watchNodes(cluster, sampleEveryMs);
+  await warmUp(cluster, { name, floods, extent }, session).finally(watch?.stop);
+  await watch?.samples;
+}
+
+async function resume(cluster: VariantCluster, flood: Flood): Promise<void> {
+  cluster.signalAll("SIGCONT");
+  await sleep(resumeMs);
+  await cluster.leader();
+  await measureFlood(cluster, {
+    ...flood,
+    seconds: leadInSeconds,
+    count: Math.min(flood.count ?? Infinity, leadInCommands),
+  });
+}
+
+export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, session: Session): number {
+  const staying = stayingOf(entrants, session);
+  let seconds = 0;
+  for (const entrant of entrants) {
+    const size = { nodes: entrant.variant.nodes, workload: entrant.use.workload };
+    const { floods, turnSeconds = floodSecondsOf(size, floods) } = entrant;
+    const starts = staying.has(entrant) ? 1 : runs;
+    seconds +=
+      starts * (startSecondsOf(size) + warmUpSecondsOf(size, floods, extent)) + runs * (turnSeconds + leadInSeconds);
+  }
+  return seconds;
+}
+
+function connectionsOf({ variant: { nodes, delay }, use }: Entrant): Parameters<typeof openFilesOf>[0] {
+  return { nodes, clients: use.workload.keys, hasRelays: Boolean(delay) };
+}
+
+/** The bytes that a flooded cluster takes, roughly. */
+function memoryOf({ variant, use }: Entrant): number {
+  return variant.nodes * (use.workload.name === "demo" ? 200 : 400) * 2 ** 20;
+}
+
+/** The entrants whose clusters fit in half of the memory and of the open files, next to the largest of the others. */
+function stayingOf(entrants: readonly Entrant[], { hosts }: Session): Set<Entrant> {
+  if (entrants.length === 1) return new Set(entrants);
+  const staying = new Set<Entrant>();
+  // Other machines run one cluster at a time.
+  if (hosts !== undefined || !canSuspend) return staying;
+  const bytesMax = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  const filesMax = openFilesLimit();
+  const shareOf = (entrant: Entrant): number =>
+    Math.max(memoryOf(entrant) / bytesMax, openFilesOf(connectionsOf(entrant)) / filesMax);
+  let taken = 0;
+  for (const entrant of entrants) {
+    const others = entrants.filter((other) => other !== entrant && !staying.has(other));
+    if (taken + shareOf(entrant) + Math.max(0, ...others.map(shareOf)) > 0.5) continue;
+    staying.add(entrant);
+    taken += shareOf(entrant);
+  }
+  return staying;
+}

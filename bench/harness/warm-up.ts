@@ -1,0 +1,78 @@
+/** Warms a cluster up by work: V8 compiles a node's hot paths after a number of commands, however long they take. */
+import { labelled } from "../report/series.ts";
+import { batchCommands, type Flood, openMin } from "./generator.ts";
+import type { Extent } from "./keep-open.ts";
+import { type Generated, measureFlood, type Target, warmUpCommands, warmUpSecondsMax } from "./measure-flood.ts";
+import type { Session } from "./session.ts";
+
+/** A fixed extent, or until the cost of a command is steady. */
+export type WarmUp = Extent | "steady";
+
+/** `floods` are the loads that will be measured. */
+export type WarmUpPlan = { readonly name: string; readonly floods: readonly Flood[]; readonly extent: WarmUp };
+
+const roundSeconds = 2;
+/** A single round varies too much with garbage collections. */
+const windowRounds = 3;
+const fallMax = 0.05;
+export const warmUpSecondsMin: number = 2 * windowRounds * roundSeconds;
+
+/** `costs` has the nodes' time for a command in each round. Compiling only lowers it, so a rise is no reason to go on. */
+export function isWarm(commands: number, costs: readonly number[]): boolean {
+  if (commands < warmUpCommands || costs.length < 2 * windowRounds) return false;
+  const sum = (window: readonly number[]): number => window.reduce((total, cost) => total + cost, 0);
+  return sum(costs.slice(-windowRounds)) >= (1 - fallMax) * sum(costs.slice(-2 * windowRounds, -windowRounds));
+}
+
+/** Records the result in the session's journal. */
+export async function warmUp(
+  target: Target | Generated,
+  { name, floods, extent }: WarmUpPlan,
+  session: Session,
+): Promise<void> {
+  const startedAt = performance.now();
+  const seconds = (): number => Math.round((performance.now() - startedAt) / 1000);
+  let commands = 0;
+  const sendRound = async (round: readonly Flood[], length: Extent): Promise<number> => {
+    let cost = 0;
+    for (const flood of round) {
+      const figures = await measureFlood(target, { ...flood, count: length.count, seconds: length.seconds });
+      commands += figures.commands;
+      cost += figures.cpuUsPerCommand;
+    }
+    return cost;
+  };
+  // A light load would need many minutes for the commands, so a heavy one comes first.
+  const heavy = floods.map((flood) =>
+    isLight(flood) ? { ...flood, open: Math.ceil(openMin / perMessage(flood)) } : flood,
+  );
+  if (extent !== "steady") {
+    await sendRound(floods.every(isLight) ? floods : floods.filter((flood) => !isLight(flood)), extent);
+    session.journal.warmUps.push({ name, commands, seconds: seconds(), isWarm: commands >= warmUpCommands });
+    return;
+  }
+  const bar = session.bar("commands of the warm-up", warmUpCommands);
+  const costs: number[] = [];
+  while (!isWarm(commands, costs) && seconds() < warmUpSecondsMax) {
+    const isHeavier = commands < warmUpCommands && floods.some(isLight);
+    const roundStart = seconds();
+    const cost = await sendRound(isHeavier ? heavy : floods, { seconds: roundSeconds / floods.length });
+    // A slow cluster needs many seconds for the commands in flight, so such a round counts as several.
+    const rounds = Math.min(windowRounds, Math.max(1, Math.floor((seconds() - roundStart) / roundSeconds)));
+    if (!isHeavier) costs.push(...Array<number>(rounds).fill(cost));
+    if (commands < warmUpCommands) bar(commands);
+  }
+  session.endBar();
+  const record = { name, commands, seconds: seconds(), isWarm: isWarm(commands, costs) };
+  session.journal.warmUps.push(record);
+  const result = record.isWarm ? "warm" : "still not warm";
+  session.say(`${labelled(name, result)} after ${commands.toLocaleString("en")} commands in ${record.seconds} s`);
+}
+
+function perMessage({ batched, batch = batchCommands }: Flood): number {
+  return batched ? batch : 1;
+}
+
+function isLight(flood: Flood): boolean {
+  return (flood.open ?? openMin) * perMessage(flood) < openMin;
+}

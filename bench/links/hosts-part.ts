@@ -1,0 +1,88 @@
+/** Floods a cluster in network namespaces, from a process in the namespace of their bridge. */
+import type { EngineName } from "../../pools/engine.ts";
+import { type Host, mustHave } from "../harness/bench-cluster.ts";
+import { floodEntrant } from "../harness/flood-entrant.ts";
+import { moduleFile } from "../harness/installation.ts";
+import { appendJournal, type Journal } from "../harness/journal.ts";
+import { type OutsideSizes, outsideFloods, outsideRows } from "../harness/measure-from-outside.ts";
+import { answerJob, askProcess } from "../harness/measuring-process.ts";
+import type { Observed } from "../harness/observe.ts";
+import type { Session } from "../harness/session.ts";
+import { silentSession } from "../harness/session.ts";
+import { type Turns, takeTurns } from "../harness/take-turns.ts";
+import type { Workload } from "../harness/workloads.ts";
+import type { Row } from "../report/series.ts";
+import { bridgeAddress, makeHosts } from "./network-namespace.ts";
+
+/** The rate of each node's link in each direction, and the time one way between any two nodes or clients. */
+export type Network = { readonly mbit: number; readonly delayMs: number };
+
+export type HostsJob = {
+  readonly nodes: number;
+  readonly network: Network;
+  readonly workloads: readonly Workload[];
+  readonly sizes: OutsideSizes;
+};
+
+/** `elections` are the terms that failed after the first leader's election, also in the warm-up; `handOvers` are those that ended as planned. */
+export type HostsFigures = { readonly rows: readonly Row[]; readonly elections: number; readonly handOvers: number };
+
+type InnerJob = HostsJob &
+  Pick<Session, "set"> & { readonly hosts: readonly Host[]; readonly engine: EngineName; readonly seed: number };
+
+if (import.meta.main) await answerJob(measureInside);
+
+/** Makes the hosts, measures, and removes them. */
+export async function measureOnHosts(
+  job: HostsJob,
+  { engine, set, random, signal, journal }: Session,
+): Promise<HostsFigures> {
+  using made = mustHave(makeHosts(job.nodes, job.network.mbit));
+  const [program = "", ...args] = [...made.bridge.enter, process.execPath, moduleFile("bench/links/hosts-part")];
+  const inner: InnerJob = { ...job, hosts: made.hosts, engine, set, seed: random.below(2 ** 32) };
+  const reply = await askProcess<InnerJob, Reply>([program, ...args], inner, signal);
+  const { errors, clusters } = reply.journal;
+  appendJournal(journal, { ...reply.journal, errors: [] });
+  if (errors.length > 0) throw new Error(errors.map((error) => error.replace(/^.*?: /, "")).join("; "));
+  const sum = (how: "elections" | "handOvers"): number => clusters.reduce((total, cluster) => total + cluster[how], 0);
+  return { rows: reply.rows, elections: sum("elections"), handOvers: sum("handOvers") };
+}
+
+export function networkName({ mbit, delayMs }: Network): string {
+  return `${mbit} Mbit/s, ${delayMs} ms`;
+}
+
+/** A cluster for each workload. Without a warm-up in `sizes`, it warms up until it is steady. */
+export function turnsOf(
+  { nodes, network, workloads, sizes }: HostsJob,
+  session: Session,
+  hosts: readonly Host[] = [],
+  rows: Row[] = [],
+): Turns {
+  const { runs, warmUp: count, warmUpSeconds: seconds } = sizes;
+  const variant = { label: "", nodes, set: session.set, delay: network.delayMs };
+  const entrants = workloads.map((workload) => {
+    const name = `${networkName(network)}, ${workload.name}`;
+    const use = { workload, network: { hosts, mbit: network.mbit, address: bridgeAddress } };
+    const record = (figures: Observed, sending: string, run: number) =>
+      rows.push(...outsideRows(figures, workload, sending, run));
+    return floodEntrant({ name, variant, use, runs, floods: outsideFloods(sizes), record }, session);
+  });
+  return { entrants, runs, warmUp: (count ?? seconds) === undefined ? "steady" : { count, seconds } };
+}
+
+type Reply = { readonly rows: readonly Row[]; readonly journal: Journal };
+
+async function measureInside(job: InnerJob, signal: AbortSignal): Promise<Reply> {
+  const session: Session = {
+    ...silentSession(signal, job.seed),
+    engine: job.engine,
+    set: job.set,
+    settings: new Map(),
+  };
+  const rows: Row[] = [];
+  const turns = turnsOf(job, session, job.hosts, rows);
+  // The clusters have the same ports, so only one can exist at a time.
+  for (const entrant of turns.entrants) await takeTurns({ ...turns, entrants: [entrant] }, session);
+  return { rows, journal: session.journal };
+}

@@ -1,0 +1,170 @@
+/** The sentences that say under which conditions a run was measured, and what limited it. Output and pictures show the same ones. */
+import type { Observation, Usage } from "../harness/journal.ts";
+import { inMemoryMark } from "../harness/storage.ts";
+import type { RunFile } from "./run-file.ts";
+import { spreadOf } from "./series.ts";
+
+/** A closed loop leaves short gaps, so a resource that limits it is not busy all the time. */
+const fullShare = 0.85;
+/** Batches wait for their syncs in sequence, so the disk dominates once they take half of the time. */
+const diskShare = 0.5;
+/** The leader's link also carries answers and packet headers, which are not counted, and a node may lead for only part of a run. */
+const linkShare = 0.3;
+const driftMax = 0.15;
+const otherProgramsMax = 0.2;
+const namesMax = 6;
+
+/** The resource that limits a load; undefined if none is exhausted. */
+export function limitOf(usage: Usage): keyof Usage | undefined {
+  const processors = ["cores", "generator", "thread", "relays"] as const;
+  const busiest = processors.reduce((most, name) => (usage[name] > usage[most] ? name : most));
+  if (usage[busiest] >= fullShare) return busiest;
+  if (usage.link >= linkShare) return "link";
+  return usage.disk >= diskShare ? "disk" : undefined;
+}
+
+/** Whether the cost of a command moves in one direction from run to run, and by more than `driftMax` in all. */
+export function drifts(costs: readonly number[]): boolean {
+  const directions = new Set(costs.slice(1).map((cost, i) => Math.sign(cost - (costs[i] ?? 0))));
+  return directions.size === 1 && Math.min(...costs) < (1 - driftMax) * Math.max(...costs);
+}
+
+export function findingsOf(file: RunFile): string[] {
+  const groups = Map.groupBy(file.conditions?.observations ?? [], ({ name }) => name);
+  const facts = Object.entries(factsOf(file)).filter(([, text]) => text !== undefined);
+  return [
+    ...limitLines(groups, file.setup),
+    ...(facts.length > 0 ? [`Conditions: ${facts.map(([name, text]) => `${name} ${text}`).join("; ")}.`] : []),
+    ...warningsOf(file),
+  ];
+}
+
+/** A fact is undefined if the run file does not have it, as before version 0.6. */
+export function factsOf({ setup, conditions }: RunFile): Record<string, string | undefined> {
+  const { clusters = [], observations = [] } = conditions ?? {};
+  const distinct = (values: readonly (string | number)[]): string | undefined =>
+    new Intl.ListFormat("en-GB").format(new Set(values.map(String))) || undefined;
+  const layouts = Map.groupBy(clusters, (cluster) => cluster.layouts.join("+"));
+  const isEvident = layouts.size === 1 || clusters.every(({ name }) => name === "");
+  const layoutTexts = [...layouts].map(([layout, all]) => {
+    const names = all.map(({ name }) => name).filter((name) => name !== "" && !name.includes(layout));
+    return isEvident || names.length === 0 ? layout : `${layout} (${listed(names)})`;
+  });
+  const changes =
+    observations.length > 0
+      ? observations.map(({ name, leaderChanges }) => ({ name, count: leaderChanges }))
+      : clusters.map(({ name, elections, handOvers }) => ({ name, count: elections + handOvers }));
+  const where = listed(changes.filter(({ count }) => count > 0).map(({ name }) => name));
+  const total = changes.reduce((sum, { count }) => sum + count, 0);
+  return {
+    storage: setup.storage,
+    sync: setup.syncMs === undefined ? undefined : `${setup.syncMs} ms`,
+    layout: distinct(layoutTexts),
+    timeoutScale: distinct(clusters.map(({ timeoutScale }) => timeoutScale)),
+    "leader changes": changes.length === 0 ? undefined : `${total}${where && ` (${where})`}`,
+  };
+}
+
+/** Reasons to doubt the figures of a run. */
+export function warningsOf({ setup, conditions }: RunFile): string[] {
+  const { warmUps = [], observations = [], clusters = [] } = conditions ?? {};
+  const warnings: string[] = [];
+  const where = (names: readonly string[]): string => listed(names) && ` (${listed(names)})`;
+  const cold = warmUps.filter(({ isWarm }) => !isWarm).map(({ name }) => name);
+  if (cold.length > 0)
+    warnings.push(`Not warm${where(cold)}: the warm-up ended before the cost of a command was steady.`);
+  const floods = Map.groupBy(
+    observations.filter(({ load }) => load === "flood"),
+    ({ name }) => name,
+  );
+  const drifting = [...floods]
+    .filter(([, runs]) => drifts(runs.map((run) => run.cpuUsPerCommand)))
+    .map(([name]) => name);
+  if (drifting.length > 0)
+    warnings.push(
+      `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
+    );
+  // At a steady rate, the gateway would count as another program.
+  const others = Math.max(...[...floods.values()].flat().map(({ otherPrograms }) => otherPrograms));
+  if (others > otherProgramsMax)
+    warnings.push(`Other programs used up to ${Math.round(100 * others)} % of the machine.`);
+  const machines = setup.hosts?.filter(({ role }) => role.startsWith("node")) ?? [setup];
+  if (clusters.length > 0 && machines.some(({ storage }) => storage?.includes(inMemoryMark)))
+    warnings.push(
+      `The ledgers were in memory, where syncs cost nothing. To measure a disk, set ${setup.hosts ? "folder in the hosts file" : "TMPDIR"}.`,
+    );
+  return warnings;
+}
+
+function limitLines(groups: ReadonlyMap<string, readonly Observation[]>, setup: RunFile["setup"]): string[] {
+  const limited = [...groups.values()]
+    .map((runs) => runs.filter(({ load }) => load !== "sustained"))
+    .filter((runs) => runs.length > 0);
+  if (groups.size > 0 && limited.length === 0) return ["No limit was reached: every rate was sustained."];
+  // On other systems, a thread's time already includes its waits for the disk.
+  const omitsWaits = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
+  const limits = limited.map((runs) => describeLimit(runs, limited, omitsWaits));
+  return [...Map.groupBy(limits, ({ text }) => text)].map(([text, all]) => {
+    const { min, max } = spreadOf(all.map(({ share }) => Math.min(100, Math.round(100 * share))));
+    const where = all.length === groups.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
+    return `Limited by ${text} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
+  });
+}
+
+/** Small batches keep the cores busy with votes. A sweep shows that: with more messages in flight, a command costs less than half. */
+function isCheaperWithMore(runs: readonly Observation[], all: readonly (readonly Observation[])[]): boolean {
+  const variantOf = (group: readonly Observation[]): { rest: string; open: number; cost: number } => {
+    const name = group[0]?.name ?? "";
+    const flag = /\bopen=(\d+)/;
+    const cost = spreadOf(group.map((run) => run.cpuUsPerCommand)).median;
+    return { rest: name.replace(flag, ""), open: Number(flag.exec(name)?.[1]), cost };
+  };
+  const own = variantOf(runs);
+  return all.map(variantOf).some(({ rest, open, cost }) => rest === own.rest && open > own.open && cost < own.cost / 2);
+}
+
+/** By the median use of each resource. The share completes the bracket that `text` opens. */
+function describeLimit(
+  runs: readonly Observation[],
+  all: readonly (readonly Observation[])[],
+  omitsWaits: boolean,
+): { name: string; text: string; share: number } {
+  const median = (resource: keyof Usage): number => spreadOf(runs.map(({ usage }) => usage[resource])).median;
+  const usage = {
+    cores: median("cores"),
+    generator: median("generator"),
+    thread: median("thread"),
+    disk: median("disk"),
+    relays: median("relays"),
+    link: median("link"),
+  };
+  const { name = "", threadName, load } = runs.at(-1) ?? {};
+  const texts: Record<keyof Usage, string> = {
+    cores: "the machine's cores (they were",
+    generator: "the load generator (its thread was",
+    thread: `one thread of a node (${threadName} was`,
+    disk: "the disk (it was",
+    relays: "the relays that delay the links (their thread was",
+    link: "the leader's link (it was",
+  };
+  const limit = limitOf(usage);
+  if (limit === "cores" && isCheaperWithMore(runs, all))
+    return { name, text: "the commands in flight (small batches kept the cores", share: usage.cores };
+  // In the layout single, all actors share the thread that syncs the log, and none runs during a sync.
+  const withSyncs = usage.thread + usage.disk;
+  if (limit === undefined && omitsWaits && threadName === "actors" && withSyncs >= fullShare)
+    return { name, text: "one thread of a node (with its syncs, actors was", share: withSyncs };
+  const waiting = load === "flood" ? "the commands in flight" : "round trips or the gateway";
+  return {
+    name,
+    text: limit === undefined ? `${waiting} (the cores were only` : texts[limit],
+    share: usage[limit ?? "cores"],
+  };
+}
+
+function listed(all: readonly string[]): string {
+  // The unnamed measurement is the main one, so a list of the others would mislead.
+  const names = all.includes("") ? [] : [...new Set(all)];
+  const more = names.length > namesMax ? [`and ${names.length - namesMax} more`] : [];
+  return [...names.slice(0, namesMax), ...more].join("; ");
+}

@@ -1,0 +1,109 @@
+/** Writes a run's files and pictures. An incomplete run never replaces a complete one. */
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readRun } from "../compare.ts";
+import { installCommand, isInstalled } from "../harness/installation.ts";
+import type { Journal } from "../harness/journal.ts";
+import { annotated, type Picture } from "./charts.ts";
+import { writeFiguresPage } from "./figures-page.ts";
+import { findingsOf } from "./findings.ts";
+import { type RunFile, writeRunFile } from "./run-file.ts";
+import { publishedFolder, publishedPictures } from "./write-pages.ts";
+
+type Pictures = (file: RunFile) => readonly Picture[];
+type Say = (line: string) => void;
+
+/** `written` has the files of this run's previous save, which the next one replaces. */
+export type Destination = { readonly folder: string; readonly pictures: Pictures; written: readonly string[] };
+
+/** The package does not depend on them: they are larger than all that a node needs, and take half a second to load. */
+const drawingPackages: readonly string[] = ["vega", "vega-lite", "@resvg/resvg-js", "dejavu-fonts-ttf"];
+const asideName = "incomplete";
+
+/** Undefined if pictures can be drawn. */
+export function drawingAdvice(): string | undefined {
+  return drawingPackages.every(isInstalled)
+    ? undefined
+    : `For pictures as SVG and PNG: ${installCommand(drawingPackages)}`;
+}
+
+export function folderForIncomplete(folder: string, benchmark: string): string {
+  const earlier = readRun(join(folder, `${benchmark}.json`));
+  return earlier.ok && earlier.value.errors.length === 0 ? join(folder, asideName) : folder;
+}
+
+export async function saveRun(destination: Destination, file: RunFile, logs: Journal["logs"], say: Say): Promise<void> {
+  const folder = file.errors.length > 0 ? folderForIncomplete(destination.folder, file.benchmark) : destination.folder;
+  const written = writeRunFile(folder, file);
+  say(`All figures: ${written[0]}`);
+  if (logs.length > 0) written.push(writeLogs(folder, file.benchmark, logs));
+  written.push(writeFiguresPage(folder), ...(await drawAll(folder, destination.pictures, file, say)));
+  for (const path of destination.written) if (!written.includes(path)) rmSync(path, { force: true });
+  destination.written = written;
+  const aside = join(destination.folder, asideName);
+  if (existsSync(aside) && readdirSync(aside).length === 0) rmdirSync(aside);
+}
+
+/** Returns the path of the one file that has them all. */
+export function writeLogs(folder: string, benchmark: string, logs: Journal["logs"]): string {
+  mkdirSync(folder, { recursive: true });
+  const path = join(folder, `${benchmark}-nodes.log`);
+  writeFileSync(path, logs.map(({ name, text }) => `==> ${name} <==\n${text}`).join("\n"));
+  return path;
+}
+
+/** The lines that a run adds below the title of its pictures. */
+export function captionOf(file: RunFile): string[] {
+  return [
+    ...file.errors.map((error) => `Incomplete: ${error.split("\n")[0]?.slice(0, 200)}`),
+    ...(file.settings.quick === true ? ["A quick run: not a result."] : []),
+    ...findingsOf(file),
+  ];
+}
+
+function shownBy({ shows }: Picture, file: RunFile): RunFile {
+  if (shows === undefined || file.conditions === undefined) return file;
+  const isShown = ({ name }: { readonly name: string }): boolean => shows(name);
+  const { clusters, warmUps, observations } = file.conditions;
+  const conditions = {
+    clusters: clusters.filter(isShown),
+    warmUps: warmUps.filter(isShown),
+    observations: observations.filter(isShown),
+  };
+  return { ...file, conditions };
+}
+
+/** Draws a run's pictures with its caption; returns their paths. */
+export function drawAll(
+  folder: string,
+  pictures: Pictures,
+  file: RunFile,
+  say: Say = () => undefined,
+): Promise<string[]> {
+  const wanted = pictures(file).filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
+  return drawPictures(
+    folder,
+    wanted.map((picture) => annotated(picture, captionOf(shownBy(picture, file)), file.errors.length > 0)),
+    say,
+  );
+}
+
+/** Without the packages that draw, writes only the specifications. */
+export async function drawPictures(folder: string, pictures: readonly Picture[], say: Say): Promise<string[]> {
+  if (pictures.length === 0) return [];
+  const advice = drawingAdvice();
+  if (advice !== undefined) {
+    say(advice);
+    say(`Then draw this run with: juno bench plot ${folder}`);
+    return pictures.map(({ name, spec }) => {
+      const path = join(folder, `${name}.vl.json`);
+      writeFileSync(path, `${JSON.stringify(spec)}\n`);
+      return path;
+    });
+  }
+  const { drawPicture } = await import("./draw-picture.ts");
+  const written: string[] = [];
+  for (const picture of pictures) written.push(...(await drawPicture(folder, picture)));
+  for (const path of written) if (path.endsWith(".png")) say(`Picture: ${path}`);
+  return written;
+}

@@ -1,0 +1,212 @@
+/**
+ * Compares a bank's balances with those that the book would have after the import.
+ *
+ * Rule  the two change by the same amount on each day. They may differ by a constant, since a book can lack the account's earlier history
+ */
+import { readAmount, showAmount } from "../../sdk/decimals.ts";
+import { visible } from "../print-data.ts";
+import { isGone } from "../with-gateway.ts";
+import type { FileJob } from "./file-job.ts";
+import { postingsOfAccount } from "./look-up.ts";
+import { amountOf, type BankMatch, type BookLine, findMirrored, isStanding } from "./match-bank.ts";
+import { legsKey } from "./references.ts";
+import { addMistake, quoted } from "./sheet/mistakes.ts";
+import type { CheckedPosting } from "./sheet/staging.ts";
+
+/** At the end of a day. `extra` are that day's lines in the book that the file lacks. */
+type DayEnd = {
+  readonly day: string;
+  readonly inFile: bigint;
+  readonly inBook: bigint;
+  readonly extra: readonly BookLine[];
+};
+
+/** A guess at how long a bank takes to settle a provisional payment. */
+const settlingMs = 7 * 86_400_000;
+const yearMs = 366 * 86_400_000;
+
+/** Adds a mistake to the job, or says how far the balances could be checked. */
+export async function checkBalances(job: FileJob, match: BankMatch, allowSimilar: boolean): Promise<void> {
+  const { session, book, checked, mistakes } = job;
+  const { balance } = checked;
+  const say = (text: string): void => void session.context.process.stderr.write(`${visible(text)}\n`);
+  const show = (units: bigint): string => showAmount(units, book.decimals);
+  const ends = balance === undefined ? [] : dayEnds(job, match, balance.opening);
+  const [first] = ends;
+  const agrees = ({ inFile, inBook }: DayEnd): boolean => inFile === inBook;
+  // A card payment can have a day of the previous export. The file's opening balance then includes later lines of the book.
+  const agreesFrom = ends.findIndex(agrees);
+  const agreesInEnd = agreesFrom >= 0 && ends.slice(agreesFrom).every(agrees);
+  // Rows with the opposite sign also agree in the end if they add up to 0, as for a card that is paid off.
+  const isProven = agreesInEnd && agreesFrom === 0;
+  const mirrored = allowSimilar || isProven ? undefined : findMirrored(match);
+  if (mirrored?.row !== undefined) {
+    const flaw = `the book has this row with the opposite sign, as ${quoted(mirrored.posting.ref)}`;
+    const remedy =
+      "use the same --money-in as before, or first take the earlier import back with juno books undo. Only if it is another payment, add --allow-similar";
+    return addMistake(mistakes, {
+      line: mirrored.row.line,
+      column: checked.referenceColumn,
+      text: `${flaw}; ${remedy}`,
+    });
+  }
+  if (agreesInEnd) return say(`With these rows, ${match.account} agrees with the file's balances.`);
+  if (balance === undefined || first === undefined)
+    return say(
+      `The import could not check the balance of ${match.account}, since it reads no running balance in the file. Compare it with the bank's statement.`,
+    );
+  const offset = first.inBook - first.inFile;
+  const startsWrong =
+    offset !== 0n && (meetsOnFirstDay(job, match, balance.opening) || (await wasProvisional(job, match, offset)));
+  const wrong = startsWrong ? first : ends.find(({ inFile, inBook }) => inBook - inFile !== offset);
+  const {
+    day,
+    inBook,
+    inFile,
+    extra: [extra],
+  } = wrong ?? first;
+  const figures = `at the end of ${day}, ${match.account} would have ${show(inBook)}, but the file gives ${show(inFile)}`;
+  if (wrong === undefined)
+    return say(
+      `warning: ${figures}. The difference is the same on all its days: the book lacks an opening balance or an earlier export, or has a wrong posting up to that day.`,
+    );
+  const remedy =
+    extra === undefined
+      ? "export whole days, from an earlier day on, or enter the opening balance if the book lacks it"
+      : `the file lacks the book's ${quoted(extra.posting.ref)} of ${extra.amount}. Reverse that posting if it is wrong or the bank has changed it, or else export whole days`;
+  addMistake(mistakes, {
+    line: match.rows.filter((row) => row.day >= day).reduce((a, b) => (b.day < a.day ? b : a)).line,
+    column: balance.column,
+    text: `${figures}; ${remedy}. To import without this check, add --ignore ${balance.column.position + 1}`,
+  });
+}
+
+/** Adds a mistake if the first or the last row states the account's balance. Only the book shows this, if the file has just one such row. */
+export async function checkOuterRows(job: FileJob, match: BankMatch): Promise<void> {
+  const { balance, firstDay, lastDay, referenceColumn } = job.checked;
+  const { rows, lines, matched, account } = match;
+  // A running balance shows that these rows are payments, unless the first one raises it from 0.
+  if (rows.length < 2 || (balance?.opening ?? 0n) !== 0n) return;
+  const opening = correctedOpening(job, match);
+  const extra = lines.filter((line) => line.row === undefined && isStanding(line) && line.posting.day === firstDay);
+  const openings = [
+    opening,
+    opening +
+      sumOf(
+        job,
+        extra.map(({ amount }) => amount),
+      ),
+  ].filter((units) => units !== 0n);
+  const change = sumOf(job, rows.map(amountOf));
+  for (const row of [rows[0], rows.at(-1)]) {
+    if (row === undefined || matched.has(row.line)) continue;
+    const units = sumOf(job, [amountOf(row)]);
+    const others = change - units;
+    const opens = row.day === firstDay && openings.includes(units);
+    const closes = row.day === lastDay && balance === undefined && units !== 0n && openings.includes(units - others);
+    if (!(opens || closes) || (balance === undefined && (await isRecurring(job, match, row)))) continue;
+    addMistake(job.mistakes, {
+      line: row.line,
+      column: referenceColumn,
+      text: `${amountOf(row)} is the balance that ${account} has without this row; if the row states that balance, delete it. If it is a payment, add --allow-repeats`,
+    });
+  }
+}
+
+/** True if another row has the same legs, or a posting of the year before the file does. */
+async function isRecurring(job: FileJob, { account, rows }: BankMatch, row: CheckedPosting): Promise<boolean> {
+  const legs = legsKey(row);
+  if (rows.slice(1, -1).some((other) => legsKey(other) === legs)) return true;
+  const to = job.checked.firstDay;
+  try {
+    for await (const { postings } of postingsOfAccount(job, account, { from: dayBefore(to, yearMs), to }))
+      if (postings.some(({ posting, isReversed }) => posting && !isReversed && legsKey(posting) === legs)) return true;
+  } catch (error) {
+    if (!isGone(error)) throw error;
+  }
+  return false;
+}
+
+function dayBefore(day: string, ms: number): string {
+  return new Date(Date.parse(day) - ms).toISOString().slice(0, 10);
+}
+
+function sumOf({ book }: FileJob, amounts: readonly string[]): bigint {
+  return amounts.reduce((sum, amount) => sum + (readAmount(amount, book.decimals) ?? 0n), 0n);
+}
+
+/** A reversal that corrects an earlier posting counts from the start, since the bank has neither of them. */
+function correctedOpening(job: FileJob, { opening, lines }: BankMatch): bigint {
+  const within = new Set<string>();
+  const corrections: string[] = [];
+  for (const { posting, amount, row } of lines) {
+    if (posting.reverses === null || within.has(posting.reverses)) within.add(posting.ref);
+    else if (row === undefined) corrections.push(amount);
+  }
+  return opening + sumOf(job, corrections);
+}
+
+function dayEnds(job: FileJob, match: BankMatch, fileOpening: bigint): readonly DayEnd[] {
+  const { rows, lines, matched } = match;
+  const { lastDay } = job.checked;
+  const rowsByDay = Map.groupBy(rows, ({ day }) => day);
+  const cancelled = new Set<string | null>(
+    matched
+      .values()
+      .filter(({ fate }) => !fate.isInEffect)
+      .map(({ posting }) => posting.ref),
+  );
+  // If the book has all rows of the last day, its further lines may be from later on that day.
+  const mayEndEarly = rowsByDay.get(lastDay)?.every(({ line }) => matched.has(line));
+  const isExtra = (line: BookLine): boolean =>
+    line.row === undefined && (isStanding(line) || cancelled.has(line.posting.reverses));
+  const extraByDay = Map.groupBy(lines.filter(isExtra), ({ posting }) => posting.day);
+  let inFile = fileOpening;
+  let inBook = correctedOpening(job, match);
+  return [...new Set([...rowsByDay.keys(), ...extraByDay.keys()])].sort().map((day) => {
+    const change = sumOf(job, (rowsByDay.get(day) ?? []).map(amountOf));
+    const mayBeLater = day === lastDay && mayEndEarly && (rowsByDay.size > 1 || inBook === inFile);
+    const extra = (extraByDay.get(day) ?? []).filter((line) => !(mayBeLater && isStanding(line)));
+    inFile += change;
+    inBook +=
+      change +
+      sumOf(
+        job,
+        extra.map(({ amount }) => amount),
+      );
+    return { day, inFile, inBook, extra };
+  });
+}
+
+/** True if the book has the file's opening balance at some point of the first day. Then it lacks no earlier history. */
+function meetsOnFirstDay(job: FileJob, match: BankMatch, fileOpening: bigint): boolean {
+  let balance = correctedOpening(job, match);
+  for (const line of match.lines) {
+    if (balance === fileOpening || line.posting.day !== job.checked.firstDay) break;
+    if (isStanding(line)) balance += sumOf(job, [line.amount]);
+  }
+  return balance === fileOpening;
+}
+
+/** True if the difference is the amount of a new row, and the book has that amount shortly before the file begins. */
+async function wasProvisional(
+  { session, book, checked, plan }: FileJob,
+  { account, rows, matched }: BankMatch,
+  offset: bigint,
+): Promise<boolean> {
+  const amount = showAmount(offset, book.decimals);
+  if (!plan.before.has(account) || !rows.some((row) => !matched.has(row.line) && amountOf(row) === amount))
+    return false;
+  const from = dayBefore(checked.firstDay, settlingMs);
+  try {
+    const { lines } = await session.books.statement(book.name, account, {
+      keeper: book.keeper,
+      from,
+      to: checked.firstDay,
+    });
+    return lines.some((line) => line.day < checked.firstDay && line.amount === amount);
+  } catch (error) {
+    if (isGone(error)) return false;
+    throw error;
+  }
+}

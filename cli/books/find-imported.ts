@@ -1,0 +1,203 @@
+/**
+ * Finds the postings that `juno books undo` reverses.
+ *
+ * Rule  the log decides what an import has posted. The file only has to if the same signer has posted something else meanwhile
+ */
+import { DatabaseSync } from "node:sqlite";
+import { journalPages } from "../../sdk/books.ts";
+import type { JournalPosting } from "../../sdk/types.ts";
+import { visible } from "../print-data.ts";
+import { OldGateway, Stop } from "../stop.ts";
+import { isGone } from "../with-gateway.ts";
+import { type Compared, compare } from "./compare.ts";
+import { type BookJob, type FileFlags, type FileJob, readFile } from "./file-job.ts";
+import { fatesOf, lookUp } from "./look-up.ts";
+import { compareBank, matchBank, nameOf } from "./match-bank.ts";
+import { revisionOf, withoutRevision } from "./references.ts";
+import { batchesOf, counted, startProgress } from "./send-all.ts";
+import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
+
+type Entries = { readonly first: number; readonly last: number };
+
+/** `postings` is the number that the import has made within `entries`. */
+export type ImportedFlags = FileFlags & { readonly entries?: Entries; readonly postings?: number };
+
+/** `line` is its place in the file, if the file names it. */
+export type Found = JournalPosting & { readonly line?: number };
+
+/** The file's postings that need no reversal. */
+export type Skipped = { before: number; absent: number; kept: number };
+
+export type Imported = Disposable & {
+  readonly skipped: Skipped;
+  readonly add: (posting: Found) => void;
+  /** The last in the log comes first. */
+  readonly postings: () => IteratorObject<Found>;
+};
+
+/** The postings wait in a temporary file. */
+function openImported(): Imported {
+  const db = new DatabaseSync("");
+  db.exec(
+    "PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN; CREATE TABLE posting (entry INTEGER PRIMARY KEY, json TEXT)",
+  );
+  const insert = db.prepare("INSERT OR REPLACE INTO posting VALUES (?, ?)");
+  const select = db.prepare("SELECT json FROM posting ORDER BY entry DESC");
+  return {
+    skipped: { before: 0, absent: 0, kept: 0 },
+    add: (posting) => void insert.run(posting.index, JSON.stringify(posting)),
+    *postings() {
+      for (const { json } of select.iterate()) yield JSON.parse(String(json));
+    },
+    [Symbol.dispose]: () => db.close(),
+  };
+}
+
+function countOf(postings: IteratorObject<Found>): number {
+  return postings.reduce((count) => count + 1, 0);
+}
+
+/** Throws `Stop` if it cannot tell which postings are meant. `opened` closes the result. */
+export async function findImported(
+  job: BookJob,
+  flags: ImportedFlags,
+  file: string,
+  opened: DisposableStack,
+): Promise<Imported> {
+  const { entries } = flags;
+  const wanted = entries && flags.postings;
+  const all = opened.use(openImported());
+  const hasLog = entries !== undefined && (await addFromLog(job, entries, all));
+  const signers = all
+    .postings()
+    .find(({ index }) => index === entries?.last)
+    ?.signers?.join();
+  const signed = () => all.postings().filter((posting) => signers === undefined || posting.signers?.join() === signers);
+  const count = countOf(signed());
+  if (hasLog && wanted === count) return { ...all, postings: signed };
+  if (hasLog && count < (wanted ?? 0))
+    throw new Stop(
+      `Nothing was sent: the book has ${counted(count)} at these entries, not ${wanted}. Use the command that the import has printed`,
+    );
+  const reversed = await addFromFile(await readFile(job, { ...flags, isUndo: true }, file), flags, file, all);
+  const named = () => all.postings().filter(({ line }) => line !== undefined);
+  if (countOf(named()) + reversed >= (wanted ?? Number.POSITIVE_INFINITY)) return { ...all, postings: named };
+  if (!hasLog && wanted !== undefined)
+    throw new Stop(
+      "Nothing was sent: the file lacks postings of that import, and this gateway cannot list them. Give the file as it was imported, or use a gateway that has the whole log",
+    );
+  const unnamed = signed().filter(({ line }) => line === undefined);
+  await requireReversed(job, unnamed, count, wanted !== undefined);
+  return { ...all, postings: named };
+}
+
+/** False if the gateway cannot list the book's postings. */
+async function addFromLog({ session, book }: BookJob, { first, last }: Entries, all: Imported): Promise<boolean> {
+  try {
+    for await (const { postings } of journalPages(session.gateway, book.name, { keeper: book.keeper }))
+      for (const posting of postings)
+        if (first <= posting.index && posting.index <= last && posting.reverses === null) all.add(posting);
+    return true;
+  } catch (error) {
+    if (!(error instanceof OldGateway || isGone(error))) throw error;
+    session.context.process.stderr.write(
+      `warning: only postings that the file names can be found: ${visible(error.message)}\n`,
+    );
+    return false;
+  }
+}
+
+/** Throws `Stop` if any of these postings is in effect. `count` is the number of the signer's postings at the entries. */
+async function requireReversed(
+  job: BookJob,
+  unnamed: Iterable<Found>,
+  count: number,
+  hasForeign: boolean,
+): Promise<void> {
+  const refs: string[] = [];
+  for (const batch of batchesOf(unnamed)) {
+    const used = await lookUp(
+      job,
+      batch.map(({ ref }) => ref),
+    );
+    for (const [ref, { isInEffect }] of await fatesOf(job, [...used.values()])) if (isInEffect) refs.push(ref);
+  }
+  if (refs.length === 0) return;
+  const listed = `${refs.slice(0, 10).map(quoted).join(", ")}${refs.length > 10 ? ", …" : ""}`;
+  const remedy = hasForeign
+    ? "Some may be from that import, so give the file as it was imported"
+    : `If they are from that import, add --postings ${count}; if none is, add --postings ${count - refs.length}`;
+  throw new Stop(visible(`Nothing was sent: these entries also have ${listed}, which the file lacks. ${remedy}`));
+}
+
+/** Returns how many of the file's postings are at the entries and reversed already. It does not add those. */
+async function addFromFile(job: FileJob, { entries }: ImportedFlags, file: string, all: Imported): Promise<number> {
+  const { session, staging, checked, mistakes } = job;
+  const match =
+    checked.account === undefined
+      ? undefined
+      : await matchBank(job, checked.account, false).catch((error: unknown) =>
+          isGone(error) ? undefined : Promise.reject(error),
+        );
+  using progress = startProgress(session, "postings compared", checked.postings);
+  let reversed = 0;
+  for (const batch of batchesOf(staging.postings())) {
+    const rows = await (match === undefined ? compare(job, batch) : compareBank(job, match, batch));
+    if (entries !== undefined) reversed += await countReversed(job, rows, entries);
+    for (const compared of rows) {
+      const { posting, ref, status, found } = compared;
+      const skipped = whySkipped(compared, entries);
+      const refuse = (text: string): void =>
+        addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
+      // A bank's row may have been entered by hand, or have come from another export.
+      const isForeign = match !== undefined && found !== undefined && nameOf(found) !== nameOf(posting);
+      if (skipped !== undefined) all.skipped[skipped]++;
+      else if (isForeign && entries === undefined) {
+        all.skipped.kept++;
+        session.context.process.stderr.write(
+          `${visible(`warning: line ${posting.line} is left alone, since the book has it as ${quoted(ref)}`)}\n`,
+        );
+      } else if (found === undefined)
+        refuse(`this gateway lacks the entry of ${quoted(ref)}; use a gateway that has the whole log`);
+      else if (status === "conflict" && entries === undefined)
+        refuse(
+          `${quoted(ref)} has other contents in the book; use the command that the import has printed, or give an export of these postings`,
+        );
+      else all.add({ ...found, line: posting.line });
+    }
+    progress.add(batch.length);
+  }
+  if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
+  if (all.skipped.absent === checked.postings)
+    throw new Stop(
+      "Nothing was sent: the book has none of these references. Give the same file and flags as for the import",
+    );
+  return reversed;
+}
+
+/** A row whose posting was undone has the next revision by now. A posting whose entry the gateway lacks counts too. */
+async function countReversed(job: BookJob, rows: readonly Compared[], entries: Entries): Promise<number> {
+  const candidates = rows
+    .filter((row) => whySkipped(row, entries) === "before")
+    .map(({ ref, status }) => {
+      const stem = withoutRevision(ref);
+      return status === "new" ? revisionOf(stem, Number(ref.slice(stem.length + 1)) - 1) : ref;
+    });
+  const used = await lookUp(job, candidates);
+  return [...used.values()].filter(
+    ({ isReversed, posting }) =>
+      isReversed && (posting === null || (entries.first <= posting.index && posting.index <= entries.last)),
+  ).length;
+}
+
+function whySkipped(
+  { ref, posting, status, found }: Compared,
+  entries: Entries | undefined,
+): keyof Skipped | undefined {
+  if (status === "new") return ref !== posting.ref && /~\d+$/.test(ref) ? "before" : "absent";
+  if (status === "reversed") return "before";
+  if (found === undefined) return undefined;
+  const isOutside = entries !== undefined && (found.index < entries.first || found.index > entries.last);
+  // Reversing a reversal would bring its posting back.
+  return isOutside || found.reverses !== null ? "kept" : undefined;
+}

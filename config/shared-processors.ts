@@ -1,0 +1,37 @@
+/** The settings of nodes that take turns on the processors of one machine. */
+import type { Layout } from "./layouts.ts";
+
+export type SharedProcessors = {
+  readonly nodes: number;
+  readonly processors: number;
+  readonly timeoutScale: number;
+  /** Not left to the time of a sync: nodes that start together would take each other's load for a slow disk. */
+  readonly layout: Layout;
+};
+
+/** The default timeouts suit this many nodes on each processor. A round takes longer in proportion to their number. */
+const nodesPerProcessor = 2;
+/** The smallest cluster that tolerates a fault keeps the defaults on every machine. */
+const smallClusterNodes = 4;
+
+export function timeoutScaleFor(nodes: number, processors: number): number {
+  return Math.max(1, Math.floor(nodes / processors / nodesPerProcessor));
+}
+
+/** Undefined if the defaults suit this many nodes on one machine. */
+export function sharedProcessors(nodes: number, processors: number): SharedProcessors | undefined {
+  const timeoutScale = timeoutScaleFor(nodes, processors);
+  if (nodes <= smallClusterNodes || timeoutScale <= 1) return undefined;
+  return { nodes, processors, timeoutScale, layout: "single" };
+}
+
+/** Reports the choice to the user. */
+export function sharingText({ nodes, processors, timeoutScale, layout }: SharedProcessors): string {
+  const shared = processors === 1 ? "1 processor" : `${processors} processors`;
+  return `${nodes} nodes share ${shared}, so they run with timeoutScale ${timeoutScale} and the layout ${layout}.`;
+}
+
+/** The first line of a config.toml whose scale Juno chose. An export to separate machines drops only a scale that this line names. */
+export function chosenScaleComment(timeoutScale: number): string {
+  return `# Juno chose timeoutScale ${timeoutScale} because the nodes share processors. Remove it if they move to separate machines.\n`;
+}

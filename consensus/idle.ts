@@ -1,0 +1,27 @@
+/** Tells the host how long it may sleep. It delivers the ticks of that time later, before any other event. */
+import { knownIndex } from "./catch-up/sync.ts";
+import { isActive } from "./change.ts";
+import { behind } from "./followers.ts";
+import { applierIsBehind } from "./pacing/backlog.ts";
+import { commitIndexOf, hasUncommittedWork, type State } from "./state.ts";
+
+/** The number of ticks from now on that certainly have no effect, unless another event comes first. */
+export function idleTicks(state: State): number {
+  const { role, tick, config, deadlineTick } = state;
+  if (!isActive(state) || hasWork(state) || isTermInDoubt(state)) return 0;
+  const until = (due: number): number => Math.max(0, Math.min(due, deadlineTick) - tick - 1);
+  if (role.kind === "leader") return behind(state, role).length > 0 ? 0 : until(role.sentTick + config.heartbeatTicks);
+  if (role.kind !== "follower" || role.leader === undefined) return 0;
+  if (role.closed !== undefined && tick - role.closed.tick < config.electionTimeoutTicksMin) return 0;
+  // Not up to the deadline: a node that waits for a processor loses ticks, which keeps it from blaming a leader that waits too.
+  return until(state.restartedTick + 2 * config.heartbeatTicks);
+}
+
+function hasWork(state: State): boolean {
+  const isFetching = state.pendingCommit !== undefined || knownIndex(state) > commitIndexOf(state);
+  return hasUncommittedWork(state) || isFetching || state.heldQuestions.size > 0 || applierIsBehind(state.backlog);
+}
+
+function isTermInDoubt({ backoff, timeouts, term }: State): boolean {
+  return backoff > 0 || timeouts.values().some((timeout) => timeout.term > term);
+}

@@ -1,0 +1,160 @@
+/** What a run says about its warm-up, its limit and its conditions. */
+import { setTimeout as sleep } from "node:timers/promises";
+import test from "ava";
+import { renderComparison } from "../../bench/compare.ts";
+import { equalFloods } from "../../bench/harness/flood-entrant.ts";
+import { commandsInFlight, generatorOf } from "../../bench/harness/generator.ts";
+import { installCommand } from "../../bench/harness/installation.ts";
+import type { Observation, Usage } from "../../bench/harness/journal.ts";
+import { isWarm } from "../../bench/harness/warm-up.ts";
+import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
+import { ascend } from "../../bench/latency.ts";
+import { drifts, findingsOf, limitOf } from "../../bench/report/findings.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import { sweepCurve } from "../../bench/report/sweep-curve.ts";
+import { sampleRun } from "./sample-run.ts";
+
+const idle: Usage = { cores: 0.3, generator: 0.06, thread: 0.2, disk: 0.1, relays: 0, link: 0 };
+
+test("a cluster is warm after enough commands, once their cost has stopped falling", (t) => {
+  const flat = [100, 104, 96, 99, 97, 101];
+  t.true(isWarm(50_000, flat));
+  t.false(isWarm(49_999, flat));
+  t.false(isWarm(90_000, flat.slice(1)));
+  t.false(isWarm(90_000, [120, 115, 110, 105, 100, 95]));
+  t.deepEqual([[100, 90, 80], [80, 90, 100], [100, 70, 95], [100, 95, 90], [100]].map(drifts), [
+    true,
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+test("the limit is the exhausted resource", (t) => {
+  t.is(limitOf(idle), undefined);
+  for (const name of Object.keys(idle)) t.is(String(limitOf({ ...idle, [name]: 0.9 })), name);
+  t.is(limitOf({ ...idle, cores: 0.9, disk: 0.95 }), "cores", "a sync also waits for a core");
+});
+
+function runOn(storage: string, syncMs: number, layout: string, limit: number): RunFile {
+  const seen: Observation = {
+    name: "a",
+    usage: idle,
+    threadName: "applier",
+    otherPrograms: 0,
+    load: "flood",
+    leaderChanges: 0,
+    cpuUsPerCommand: 1,
+  };
+  const conditions = {
+    clusters: [{ name: "", layouts: [layout], timeoutScale: 1, elections: 0, handOvers: 0 }],
+    warmUps: [{ name: "a", commands: 9000, seconds: 120, isWarm: false }],
+    observations: [seen, { ...seen, name: "b", usage: { ...idle, thread: 0.97 }, leaderChanges: 2 }],
+  };
+  const run = sampleRun("flood", { conditions, settings: { set: [`consensus.batchCommandsMax=${limit}`] } });
+  return { ...run, setup: { ...run.setup, storage, syncMs } };
+}
+
+test("a run names limits and conditions, and a comparison names those that differ", (t) => {
+  const onDisk = runOn("ext4", 3, "packed", 16);
+  t.deepEqual(findingsOf(onDisk), [
+    "Limited by the commands in flight (the cores were only 30 % busy): a.",
+    "Limited by one thread of a node (applier was 97 % busy): b.",
+    "Conditions: storage ext4; sync 3 ms; layout packed; timeoutScale 1; leader changes 2 (b).",
+    "Not warm (a): the warm-up ended before the cost of a command was steady.",
+  ]);
+  const compared = renderComparison(onDisk, runOn("tmpfs (in memory)", 0.01, "single", 32));
+  t.deepEqual(compared.match(/(?<=Warning: ).*(?= differs)/g), [
+    "storage",
+    "sync",
+    "layout",
+    "the setting consensus.batchCommandsMax",
+  ]);
+  t.regex(compared, /after: The ledgers were in memory/);
+  t.notRegex(renderComparison(onDisk, runOn("ext4", 4, "packed", 16)), /Warning/);
+});
+
+test("a generator sends with all keys, and is not busy while its thread is kept waiting", async (t) => {
+  const keys = new Set<number>();
+  const send: Driver["send"] = (key) => {
+    keys.add(key % 16);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    return Promise.resolve();
+  };
+  const generator = generatorOf(
+    { workload: demoOf(16), senders: [], next: () => demoPayload, send },
+    new AbortController().signal,
+  );
+  // Lets the other tests begin first, since they share this thread.
+  await sleep(1);
+  const { busy } = await generator({ batched: false, open: 2, count: 16 }, { place: 0, places: 1 });
+  t.is(keys.size, 16);
+  t.true(busy < 0.5, String(busy));
+});
+
+test("batches and single commands have equally many commands in flight", (t) => {
+  for (const [given, count] of [
+    [{}, 256],
+    [{ open: 1 }, 1],
+    [{ open: 100 }, 112],
+    [{ batch: 1000 }, 1000],
+  ] as const)
+    for (const flood of Object.values(equalFloods(demoOf(8), given))) t.is(commandsInFlight(demoOf(8), flood), count);
+});
+
+test("latency adds rates around its knee, if it has one", async (t) => {
+  const triedUpTo = (most: number) => ascend([500, 1000, 2000, 3000, 4000], 2, async (rate) => rate > most);
+  t.deepEqual(await triedUpTo(1300), [500, 1000, 2000, 3000, 1500, 1250]);
+  t.deepEqual(await triedUpTo(100), [500, 1000]);
+  t.is((await triedUpTo(9000)).length, 5);
+});
+
+test("a sweep over numbers is a curve for each of the other values", (t) => {
+  const curveOf = (set: string, names: readonly string[]) => {
+    const rows = names.map((series) => ({ series, xName: "", x: "", run: 1, metric: "m", unit: "u", value: 1 }));
+    return sweepCurve(sampleRun("flood", { rows, settings: { set: [set] } }));
+  };
+  t.like(curveOf("consensus.tickMs=1,64", ["a=b, tickMs=1", "a=b, tickMs=64"]), {
+    x: { title: "tickMs", scale: "log" },
+    summary: [
+      { series: "a=b", x: 1 },
+      { series: "a=b", x: 64 },
+    ],
+  });
+  t.is(curveOf("threads.layout=single,packed", ["threads.layout=single", "threads.layout=packed"]), undefined);
+});
+
+test("the advice installs packages where Juno finds them", (t) => {
+  t.is(installCommand(["vega"], "/app/node_modules/juno-bft", "/app"), "npm install vega");
+  t.is(installCommand(["vega"], "/app/node_modules/juno-bft", "/else"), 'npm install vega --prefix "/app"');
+  t.is(
+    installCommand(["vega"], "/opt/n/lib/node_modules/juno-bft", "/app"),
+    'npm install vega --global --prefix "/opt/n"',
+  );
+});
+
+test("busy cores are not the limit where more commands in flight make each much cheaper", (t) => {
+  const run = runOn("ext4", 3, "packed", 16);
+  const observations = Object.entries({ "open=1": 9000, "open=256": 200, "open=4096": 150 }).map(
+    ([name, cpuUsPerCommand]) =>
+      ({ ...run.conditions?.observations[0], name, cpuUsPerCommand, usage: { ...idle, cores: 0.9 } }) as Observation,
+  );
+  t.deepEqual(findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } }).slice(0, 2), [
+    "Limited by the commands in flight (small batches kept the cores 90 % busy): open=1.",
+    "Limited by the machine's cores (they were 90 % busy): open=256; open=4096.",
+  ]);
+});
+
+test("a thread that alternates between computing and syncing is the limit", (t) => {
+  const run = runOn("ext4", 3, "single", 16);
+  const limitWith = (threadName: string, system: string): string | undefined => {
+    const usage = { ...idle, thread: 0.77, disk: 0.14 };
+    const observations = [{ ...run.conditions?.observations[0], threadName, usage } as Observation];
+    const conditions = { clusters: [], warmUps: [], observations };
+    return findingsOf({ ...run, setup: { ...run.setup, system }, conditions })[0];
+  };
+  t.is(limitWith("actors", "Linux 6"), "Limited by one thread of a node (with its syncs, actors was 91 % busy).");
+  t.regex(limitWith("applier", "Linux 6") ?? "", /commands in flight/, "another thread syncs");
+  t.regex(limitWith("actors", "Darwin 25") ?? "", /commands in flight/, "its time includes the syncs");
+});

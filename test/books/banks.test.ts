@@ -1,0 +1,379 @@
+/** After each import or undo that succeeds, a bank account has its true balance. Files that version 0.4 read correctly need no flag. */
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import test from "ava";
+import { openLedger } from "../../sdk/index.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import fc from "../properties.ts";
+import { seededRuns } from "../search-size.ts";
+import { read } from "./read-sheet.ts";
+import { startBooks } from "./running-books.ts";
+import { verbsOf } from "./verbs-of.ts";
+
+const running = await startBooks();
+const { dir, at, url, client } = running;
+const { books, must } = verbsOf(running);
+const reader = openLedger(url()).books;
+const bank = ["--account", "Bank", "--counterpart", "Unsorted"];
+const plain = "Date,Description,Amount";
+const balanced = `${plain},Balance`;
+const payments = "reference,date,from,to,amount,memo";
+
+/** `@13` stands for a day, and `|` for a line's end. */
+const textOf = (rows: string): string => rows.replaceAll("@", "2025-03-").replaceAll("|", "\n");
+
+let count = 0;
+async function openBook() {
+  const name = `book${++count}`;
+  await must("open", name, "--currency", "EUR");
+  return {
+    name,
+    balance: async (search = "Bank") => Number((await reader.balances(name, { search })).balances[0]?.balance ?? 0),
+    post: (day: string, ...words: string[]) => must("post", name, ...words, "--day", textOf(day)),
+    reverse: (day: string, ...words: string[]) => must("reverse", name, ...words, "--day", textOf(day)),
+    load: async (rows: string, ...flags: string[]) => {
+      const file = at(`${++count}.csv`);
+      writeFileSync(file, textOf(rows));
+      const ended = await books("import", name, file, ...flags);
+      const printed = /books undo \S+ \S+ --entries.*/.exec(ended.stderr)?.[0].split(" ");
+      const undo = (...more: string[]) => runJunoHere([...(printed ?? []), "--timeout", "120", ...more]);
+      return { ...ended, file, printed, undo };
+    },
+  };
+}
+
+const raw = `${plain},Cat|@13,ACME,1000,Sales|@14,LANDLORD,-800,Rent`;
+const morning = `${balanced}|@13,Pay,100,100|@14,Metro,-3,97`;
+const card = `${balanced}|@01,Grocer,82,82|@03,Music,12,94|@05,Thanks,-50,44`;
+const texts = "Date,Reference,Amount";
+const ids = "Date,Transaction ID,Amount";
+
+type Second = readonly [
+  first: string,
+  second: string,
+  code: number,
+  balance: number,
+  message: RegExp,
+  ...flags: string[],
+];
+const seconds: Readonly<Record<string, Second>> = {
+  "notes and categories": [
+    raw,
+    `${plain},Notes,Cat|@13,ACME,1000,7,Sales|@14,LANDLORD,-800,March,Rent`,
+    0,
+    200,
+    /could not check/,
+    "--column",
+    "counterpart=Cat",
+  ],
+  "other columns": [raw, raw, 0, 200, /Bank has this amount on this day/, "--column", "reference=Cat"],
+  "a recurring text": [
+    `${texts}|@01,RENT,-8`,
+    `${texts}|@01,RENT,-8|@08,RENT,-8|@08,RENT,-8|@09,,-1`,
+    0,
+    -25,
+    /--postings 3/,
+  ],
+  "next month's rent": [
+    `${texts},Saldo|@01,RENT,-8,-8`,
+    `${texts},Saldo|@31,RENT,-8,-16`,
+    0,
+    -16,
+    /agrees with the file's balances/,
+  ],
+  "another identifier": [`${ids}|@01,T17,-3`, `${ids}|@01,T18,-3`, 0, -6, /--postings 1/],
+  "an identifier on another day": [`${ids}|@01,T17,-3`, `${ids}|@02,T17,-3`, 2, -3, /other contents/],
+  "an equal payment later that day": [
+    morning,
+    `${balanced}|@14,Metro,-3,94|@15,Shop,-10,84`,
+    2,
+    97,
+    /end of 2025-03-14, Bank would have 97.00, but the file gives 94.00/,
+  ],
+  "another payment later that day": [morning, `${balanced}|@14,Tea,-4,93|@15,Shop,-10,83`, 0, 83, /agrees/],
+  "only that day's beginning": [`${morning}|@14,Tea,-4,93`, morning, 0, 93, /agrees/],
+  "a payment that has moved": [
+    morning,
+    `${balanced}|@13,Pay,100,100|@17,Metro,-3,97`,
+    2,
+    97,
+    /end of 2025-03-14.* the file lacks/,
+  ],
+  "only a payment that has moved": [morning, `${balanced}|@17,Metro,-3,97`, 2, 97, /end of 2025-03-17/],
+  "an amount that has changed": [morning, `${balanced}|@13,Pay,100,100|@14,Metro,-4,96`, 2, 97, /end of 2025-03-14/],
+  "no opening balance in the book": [
+    `${balanced}|@01,Tea,-4,496`,
+    `${balanced}|@02,Bus,-2,494`,
+    0,
+    -6,
+    /warning: .* lacks an opening balance/,
+  ],
+  "an opening row in Finnish": [
+    morning,
+    `${plain}|@20,Alkusaldo,97|@21,Tea,-4`,
+    2,
+    97,
+    /line 2.* 97.00 is the balance/,
+  ],
+  "an opening row that sets the balance": [
+    morning,
+    `${balanced}|@14,Alkusaldo,97,97|@21,Tea,-4,93`,
+    2,
+    97,
+    /line 2.* 97.00 is the balance/,
+  ],
+  "a closing row in Finnish": [
+    morning,
+    `${plain}|@21,Tea,-4|@22,Loppusaldo,93`,
+    2,
+    97,
+    /line 3.* 93.00 is the balance/,
+  ],
+  "a recurring payment that equals the balance": [
+    `${plain}|@01,Rent,-8`,
+    `${plain}|@08,Rent,-8|@09,Tea,-1`,
+    0,
+    -17,
+    /--postings 2/,
+  ],
+  "a balance row without an amount": [
+    morning,
+    `${balanced}|@20,Opening balance,0,97|@21,Tea,-4,93`,
+    0,
+    93,
+    /agrees.*--postings 1/s,
+  ],
+  "a card payment that was booked late": [morning, `${balanced}|@13,Card,-5,92|@16,Tea,-4,88`, 0, 88, /agrees/],
+  "another number and payee": [
+    `${texts},Memo|@02,T-1001,-25,Ann`,
+    `${texts},Memo|@02,T-1002,-25,Bob`,
+    0,
+    -50,
+    /--postings 1/,
+  ],
+  "a corrected number": [`${texts},Memo|@02,T-1001,-25,Ann`, `${texts},Memo|@02,T-1002,-25,Ann Lee`, 0, -25, /Skipped/],
+  "a second card's equal payment": [
+    `${ids},Memo|@02,T11,-25,Taxi`,
+    `${ids},Memo|@01,T21,-1,Tea|@02,T22,-25,Hotel|@03,T23,-2,Bus`,
+    0,
+    -53,
+    /--postings 3/,
+  ],
+  "the other direction": [card, card, 2, 44, /opposite sign.* books undo/, "--money-in", "negative"],
+  "the other direction, for a card that is paid off": [
+    `${card}|@06,Thanks,-44,0`,
+    `${card}|@06,Thanks,-44,0`,
+    2,
+    0,
+    /opposite sign.* books undo/,
+    "--money-in",
+    "negative",
+  ],
+};
+
+for (const [name, [first, second, code, balance, message, ...flags]] of Object.entries(seconds)) {
+  test.serial(`a second export with ${name}`, async (t) => {
+    const book = await openBook();
+    t.like(await book.load(first, ...bank), { code: 0 });
+    const ended = await book.load(second, ...bank, ...flags);
+    t.regex(ended.stderr, message);
+    t.deepEqual([ended.code, await book.balance()], [code, balance], ended.stderr);
+  });
+}
+
+test.serial("a payment that was entered by hand is neither imported nor undone", async (t) => {
+  const book = await openBook();
+  await book.post("@14", "BILL-3", "Rent=800", "Bank=-800");
+  const { stderr, file, undo } = await book.load(raw, ...bank);
+  t.regex(stderr, /Bank has this amount on this day.*"BILL-3" in line 3/);
+  t.is(await book.balance(), 200);
+  t.regex((await books("undo", book.name, file, ...bank)).stderr, /left alone.*"BILL-3"/);
+  t.regex((await undo()).stdout, /0 reversed, 1 reversed before/);
+  t.is(await book.balance(), -800);
+});
+
+test.serial("balances and totals are found by their words or their arithmetic", async (t) => {
+  const stopsAt = async (rows: string): Promise<number[]> => {
+    const found = await read(dir, textOf(rows), { account: "Bank", counterpart: "Unsorted" });
+    return typeof found === "string" ? [...found.matchAll(/^line (\d+)/gm)].map(([, line]) => Number(line)) : [];
+  };
+  const body = "@13,Pay,100|@14,Hotel,-60";
+  for (const [rows, ...lines] of [
+    [`${plain}|@01,Opening balance,500|${body}|@31,Total,40|@31,Closing balance,540`, 2, 5, 6],
+    [`${plain}|${body}|@31,Endsaldo,5200`, 4],
+    [`${plain}|@01,Alkusaldo,500|${body}|@31,Yhteensä,40|@31,Loppusaldo,540`, 5, 6],
+    [`${plain}|@31,Loppusaldo,540|@14,Hotel,-60|@13,Pay,100|@01,Alkusaldo,500`, 2],
+    [`${plain}|${body}|@15,Loppusaldo,40|@16,Alkusaldo,40|@17,Tea,-1`, 4, 5],
+    [`${plain}|${body}|@14,Total,40|@15,A,7|@16,B,-2|@16,Total,5|@17,C,9|@17,Total,9|@18,D,-1`, 4, 7, 9],
+    [`${plain}|@18,D,-1|@16,Total,5|@16,B,-2|@15,A,7|@14,Total,40|@14,Hotel,-60|@13,Pay,100`, 3, 6],
+    [`${plain}|${body}|@14,Yhteensä,40|@15,A,7|@16,B,-2|@16,Yhteensä,5`, 4, 7],
+    [`${plain}|@11,A,3|@12,B,5|@12,C,8|${body}|@15,D,-1`],
+    [`${plain}|${body}|@31,Closing Balance 31 Mar 2025,5200`, 4],
+    [`${plain}|@01,Opening balance as of March 1 2025,500|${body}`, 2],
+    [`${plain}|@02,TOTAL,-45|@03,New Balance,-80|${body}`],
+    [`${plain},Payer|@01,Deposit,100,Ann|@02,BALANCE,433,Ann|@03,Tea,-7,Bob`],
+    [`${plain},Kind|@01,A,-1,x|@01,Saldo,9,x|@02,B,-2,x|@02,Saldo,7,x|@03,C,-4,x`, 3, 5],
+    [`${plain},Kind|@01,A,-1,x|@02,Saldo,9,x`, 3],
+    [`${plain}|@01,Opening balance,0|${body}`],
+    [`${plain}|@01,Metro,-3|@02,Metro,-3|@03,Metro,-6`],
+    [`${balanced}|@01,A,-5,77|@02,B,60,77|@03,C,12,77`],
+    [`${balanced}|@01,A,-5,5|@02,B,-4,1|@03,TOTAL,-9,-8`],
+    [`${balanced}|@13,Pay,100,600|@14,Hotel,-60,540|@14,Loppusaldo,540,540`, 4],
+    [`${balanced}|@13,Pay,100,600|@14,Hotel,-60,540|@31,Loppusaldo,540,`, 4],
+    [`${balanced}|@13,Tea,-1,9|@13,Tea,-1,9`, 3],
+    [`${plain},Stav|@01,A,-1,9|@02,B,-2,7|@03,C,-4,3|@05,E,-1,0`, 5],
+    [`${balanced}|@02,B,-2,7|@01,A,-1,9|@02,C,-4,3`],
+    [`${balanced}|@01,A,-1,9|@02,B,-2,3|@02,C,-4,3`],
+  ] as const)
+    t.deepEqual(await stopsAt(rows), lines, rows);
+});
+
+const sales = `${payments}|A1,@13,Sales,Bank,100,|A2,@14,Sales,Bank,5000,|A3,@15,Sales,Bank,10,`;
+
+test.serial("undo follows the log, whatever the file now says, and periods show what was undone", async (t) => {
+  const book = await openBook();
+  const { file, printed = [], undo } = await book.load(sales);
+  const corrected = sales.replace(/A2.*?\|/, "");
+  writeFileSync(file, textOf(corrected));
+  const withoutCount = await books(...printed.slice(1, 6));
+  t.regex(withoutCount.stderr, /also have "A2", which the file lacks.* --postings 3/);
+  t.deepEqual([withoutCount.code, (await undo()).code, await book.balance()], [2, 0, 0]);
+  await book.reverse("@13", "A1~undo", "--as", "back");
+  t.regex((await book.load(corrected)).stderr, /"back" has put it into the book again.*\nNothing was sent/);
+  t.like((await reader.balances(book.name, { month: "2025-03" })).balances, [
+    { debits: "5210.00", undoneDebits: "5110.00", undoneCredits: "-5110.00" },
+  ]);
+  rmSync(file);
+  t.regex((await undo()).stdout, /1 reversed, 2 reversed before/);
+  t.deepEqual([(await book.load(corrected)).code, await book.balance()], [0, 110]);
+  t.regex(
+    await must("balances", book.name, "--from", "2025-03-15"),
+    /undone credits\nBank +100.00 +20.00 +-10.00 +110.00 +10.00 +-10.00/,
+  );
+});
+
+test.serial("the undo command of version 0.5 takes back a balance row that was posted", async (t) => {
+  const book = await openBook();
+  await book.post("@13", "T1", "Bank=-4", "Unsorted=4");
+  await book.post("@14", "T2", "Bank=96", "Unsorted=-96");
+  const { code, file } = await book.load(`${ids},Memo|@13,T1,-4,Tea|@14,T2,96,Closing balance`, ...bank);
+  await must("undo", book.name, file, "--entries", "1-999999", ...bank);
+  t.deepEqual([code, await book.balance()], [2, 0]);
+});
+
+test.serial("undo leaves alone what was posted between an import's entries", async (t) => {
+  const book = await openBook();
+  await book.load(sales.replace(/\|A2.*/, ""));
+  await book.post("@13", "other", "Bank=7", "Sales=-7");
+  const { file } = await book.load(sales);
+  await must("undo", book.name, file, "--entries", "1-999999", "--postings", "3");
+  t.is(await book.balance(), 7);
+});
+
+test.serial("undo misses no posting if another one between its entries was reversed", async (t) => {
+  const book = await openBook();
+  await book.load(sales.replace(/\|A2.*/, ""));
+  await book.post("@13", "other", "Bank=7", "Sales=-7");
+  const { file } = await book.load(sales);
+  await book.reverse("@13", "other");
+  await book.post("@13", "kept", "Bank=3", "Sales=-3");
+  const undo = (last: number) => books("undo", book.name, file, "--entries", `1-${last}`, "--postings", "3");
+  const { index } = await reader.posting(book.name, "kept");
+  writeFileSync(file, textOf(sales.replace(/A2.*?\|/, "")));
+  const ended = await undo(index - 1);
+  t.deepEqual([ended.code, await book.balance()], [2, 5113]);
+  t.regex(ended.stderr, /also have "A2", which the file lacks/);
+  writeFileSync(file, textOf(sales));
+  t.regex((await undo(index)).stdout, /3 reversed, 0 reversed before/);
+  t.regex((await undo(index)).stdout, /0 reversed, 3 reversed before/);
+  t.is(await book.balance(), 3);
+});
+
+test.serial("in a shared book, both owners sign an undo", async (t) => {
+  const book = await openBook();
+  const signAndSubmit = async (file: string): Promise<void> => {
+    for (const words of [["sign"], ["sign", "--client", "2"], ["submit"]])
+      t.like(await runJunoHere(["contract", ...words, file, "--dir", dir]), { code: 0 });
+    await reader.list({ atLeast: (await client.send("ObserveAccounts")).index });
+  };
+  await must("account", book.name, "Bank", "--owner", "client2", "--cosigner", "client2", "--out", at("owner.json"));
+  await signAndSubmit(at("owner.json"));
+  await must("debits", book.name, "Bank", "anyone", "--client", "2");
+  const { undo } = await book.load(sales);
+  t.regex((await undo()).stderr, /NotOwner.* --cosigner/);
+  await undo("--cosigner", "client2", "--out", at("undo"));
+  for (const name of readdirSync(at("undo"))) await signAndSubmit(at(`undo/${name}`));
+  t.is(await book.balance(), 0);
+});
+
+test.serial("ordinary files of version 0.4 need no flag", async (t) => {
+  const book = await openBook();
+  const till = "date,from,to,amount,memo";
+  const journal = "reference,date,account,amount";
+  for (const [rows, ...flags] of [
+    [`${till}|@03,Sales,Cash,3.50,North till|@03,Sales,Cash,9,North till`, "--number-rows", "north-"],
+    [`${till}|@03,Sales,Cash,19,South till|@03,Sales,Cash,3.50,South till`, "--number-rows", "south-"],
+    [`${payments}|T-1,@03,Tickets,Bank,25,`],
+    [`${payments}|T-2,@03,Tickets,Bank,25,|T-3,@03,Tickets,Bank,25,|T-4,@03,Tickets,Bank,25,`],
+    [`${journal},Original amount,Original currency|J1,@03,Travel,92,100,USD|J1,@03,Bank,-92,,`],
+    [`${journal},Payment status|I1,@03,Receivable,92,Pending|I1,@03,Sales,-92,Pending`],
+    [`${payments},VAT|P1,@03,Bank,Rent,800,,S|P2,@04,Bank,Books,20,,Z`],
+  ] as const) {
+    const { code, stderr } = await book.load(rows, ...flags);
+    t.is(code, 0, stderr);
+  }
+  for (const ref of ["7", "WEB-7"]) await book.post("@03", ref, "Bank=25", "Dues=-25");
+  t.deepEqual(await Promise.all(["Cash", "Bank", "Receivable"].map(book.balance)), [35, -762, 92]);
+});
+
+test.serial("overlapping, edited exports and undos leave the true balance", async (t) => {
+  const history = fc.array(fc.array(fc.constantFrom(-3, -3, -70, 70, 1100), { minLength: 1, maxLength: 3 }), {
+    minLength: 5,
+    maxLength: 5,
+  });
+  const step = fc.record({
+    undoes: fc.option(fc.nat(9), { freq: 2 }),
+    cuts: fc.tuple(fc.nat(4), fc.nat(4)),
+    title: fc.constantFrom("Description", "Reference", "Unread"),
+    words: fc.array(fc.constantFrom("RENT", "Tea", "Tea with Ann", ""), { minLength: 1, maxLength: 3 }),
+    hasBalances: fc.boolean(),
+    isNewestFirst: fc.boolean(),
+  });
+  const codes: (number | null)[] = [];
+  const holds = fc.asyncProperty(history, fc.array(step, { minLength: 6, maxLength: 6 }), async (days, steps) => {
+    const book = await openBook();
+    let balance = 0;
+    const truth = days.flatMap((amounts, day) =>
+      amounts.map((amount) => {
+        balance += amount;
+        return { day, amount, balance };
+      }),
+    );
+    const imports: (Awaited<ReturnType<typeof book.load>> & { brought: typeof truth })[] = [];
+    const inBook = () => imports.flatMap(({ brought }) => brought);
+    const check = async () =>
+      t.is(
+        await book.balance(),
+        inBook().reduce((sum, { amount }) => sum + amount, 0),
+      );
+    for (const { undoes, cuts, title, words, hasBalances, isNewestFirst } of steps) {
+      const part = truth.filter(({ day }) => Math.min(...cuts) <= day && day <= Math.max(...cuts));
+      const rows = part.map(
+        (row, i) => `@1${row.day},${words[i % words.length]},${row.amount},${hasBalances ? row.balance : ""}`,
+      );
+      const text = [`Date,${title},Amount,Balance`, ...(isNewestFirst ? rows.toReversed() : rows)].join("|");
+      const ended = await book.load(text, ...bank, "--money-in", "positive");
+      codes.push(ended.code);
+      if (ended.code === 0) imports.push({ ...ended, brought: part.filter((row) => !inBook().includes(row)) });
+      else t.log(text, ended.stderr);
+      await check();
+      const undone = undoes === null ? undefined : imports[undoes % imports.length];
+      if (undone?.printed === undefined) continue;
+      writeFileSync(undone.file, textOf(text));
+      t.like(await undone.undo(), { code: 0 });
+      undone.brought = [];
+      await check();
+    }
+  });
+  await fc.assert(holds, seededRuns(8));
+  t.true(codes.filter((code) => code === 0).length > 0.75 * codes.length, "few imports stop");
+});

@@ -1,0 +1,22 @@
+import test from "ava";
+import { createClosedLoopCluster } from "../sim/closed-loop-cluster.ts";
+
+test("a late command goes to one follower, and each further second to another, up to f+1", (t) => {
+  const cluster = createClosedLoopCluster(1, () => 0, { nodes: 7 });
+  const send = () => cluster.send(0, undefined, [new Uint8Array(1)], false);
+  send();
+  cluster.until(() => cluster.open(0) === 0, 1000);
+  const startMs = cluster.now();
+  const firstAt = new Map<number, number>();
+  for (let node = 0; node < 7; node++)
+    cluster.corrupt(node, ({ body }) => {
+      if (body.$case !== "command") return 0;
+      firstAt.set(node, Math.floor((cluster.now() - startMs) / 250) * 250);
+      return Number.POSITIVE_INFINITY;
+    });
+  send();
+  cluster.until(() => cluster.now() - startMs > 1900, 2000);
+  t.deepEqual([...firstAt.values()], [0, 250, 1250]);
+  cluster.until(() => firstAt.size === 7, 500);
+  t.is(cluster.chosenBy(0), cluster.leader());
+});

@@ -1,0 +1,92 @@
+/** Sweeps of `juno bench` whose variants take turns or fail, and systems that lack something. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import test from "ava";
+import { readRun } from "../../bench/compare.ts";
+import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { writeRunFile } from "../../bench/report/run-file.ts";
+import { sampleRun } from "../bench/sample-run.ts";
+import { leftNothing, measured } from "./bench-measured.ts";
+import { type BenchFolders, benchFolders, runBench, runBenchHere } from "./bench-process.ts";
+import { oneOf, rowsOf } from "./bench-run-file.ts";
+
+function floodOf(folders: BenchFolders, source: string): string[] {
+  const file = join(folders.temporary, "..", "load.mjs");
+  writeFileSync(file, source);
+  return [..."flood -n 1 --quick --commands 20 --keys 2 --workload".split(" "), file, "--out", folders.out];
+}
+
+const withoutTools: typeof runBenchHere = (folders, args) =>
+  runBench(folders, args, undefined, ["env", `PATH=${folders.temporary}`]);
+
+test.serial(
+  "a mixed load over delayed links: a failing variant is named, the others take turns, and a complete run stays",
+  async (t) => {
+    const folders = benchFolders(t);
+    const [complete = ""] = writeRunFile(folders.out, sampleRun("flood"));
+    const before = readFileSync(complete, "utf8");
+    const source = `
+    import * as scores from ${JSON.stringify(resolve("examples/workload/scores.mjs"))};
+    export const setup = ({ publish }) => publish(${JSON.stringify(resolve("examples/workload/scores.hop"))});
+    export const next = (turn) => turn.number % 2 ? { module: "scores", query: turn.payload > 500 ? "lost" : "1" } : scores.next(turn);`;
+    const flags = "--payload 10,900,20 --delay 30 --runs 2 --audit --set log.level=info --set consensus.timeoutScale=2";
+    const { code, stderr } = await runBenchHere(folders, [...floodOf(folders, source), ...flags.split(" ")]);
+    t.is(code, 1);
+    t.regex(stderr, /^Estimated duration: /m);
+    t.deepEqual(stderr.match(/^run \d/gm), ["run 1", "run 1", "run 2", "run 2"], stderr);
+    t.is(readFileSync(complete, "utf8"), before);
+    const aside = join(folders.out, "incomplete");
+    const { errors, rows } = mustHave(readRun(aside));
+    t.is(errors.length, 1, "the audits count no queries");
+    t.true(rowsOf(rows, "latency p50").every(({ value }) => value >= 60));
+    t.regex(
+      readFileSync(join(aside, "flood.svg"), "utf8"),
+      /Incomplete: payload=900: load.mjs: a query was refused.*Limited by .*timeoutScale 2/,
+    );
+    t.regex(readFileSync(join(aside, "flood-nodes.log"), "utf8"), /payload=900, node0 <==\n./);
+    leftNothing(t, folders);
+  },
+);
+
+test.serial("a workload's wrong syntax and its missing await get one line, and leave nothing", async (t) => {
+  const folders = benchFolders(t);
+  const syntax = await runBenchHere(folders, floodOf(folders, "export function next() {\n  return 1 +;\n}"));
+  t.regex(syntax.stderr, /^flood: load\.mjs: .* \(line 2\)\n$/m);
+  const forgetful = "export function setup({ publish }) { publish('lost.hop'); }\nexport const next = () => 'a';";
+  const { code, stderr } = await runBench(folders, floodOf(folders, forgetful));
+  t.is(code, 1);
+  t.regex(stderr, /\nflood: load\.mjs: ENOENT.*await missing\?\)\n$/);
+  t.false(existsSync(folders.out));
+  leftNothing(t, folders);
+});
+
+test.serial("without taskset, cores varies verifying threads", async (t) => {
+  const line =
+    "cores --quick --only validator,threads --workload demo --cores 1 --commands 50 --set threads.layout=single";
+  const { rows, notes } = await measured(t, line, { run: withoutTools });
+  t.like(rowsOf(rows, "rate"), [{ xName: "verifying threads", x: 1 }]);
+  t.regex(notes.join(), /varies verifying threads and layouts/);
+  t.notRegex(notes.join(), /a cluster's threads/, "a part that was left out gets no note");
+});
+
+test.serial("a run that cannot measure fails at once", async (t) => {
+  const folders = benchFolders(t);
+  const skipped = await withoutTools(folders, ["hosts"]);
+  t.true(skipped.code === 1 && skipped.stderr.includes("nothing was measured"), skipped.stderr);
+  const { code, stderr } = await runBench(folders, ["flood", "--keys", "64"], undefined, [
+    "sh",
+    "-c",
+    'ulimit -n 200 && exec "$@"',
+    "sh",
+  ]);
+  t.true(code === 1 && stderr.includes("open files, but the limit is 200"), stderr);
+});
+
+test.serial("a frozen leader is replaced, and the latency over time shows the wait", async (t) => {
+  const { rows, samples, conditions } = await measured(t, "recovery --quick --rate 20 --warm-up 0 --fault freeze");
+  t.true(conditions?.clusters.every(({ elections, handOvers }) => elections + handOvers > 0));
+  t.is(
+    Math.max(...rowsOf(samples, "latency").map(({ value }) => value)),
+    oneOf(rows, "longest wait of a command", "freeze"),
+  );
+});

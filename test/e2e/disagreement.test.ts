@@ -1,0 +1,111 @@
+import { join } from "node:path";
+import test from "ava";
+import { ledgerOf } from "../../client/ledger.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
+import { openLedger } from "../../sdk/index.ts";
+import { clusterIn, httpOf, initWith, juno, saved, untilLogged, untilPage } from "./application-cluster.ts";
+import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { must } from "./member-changes.ts";
+
+/** `keep N` puts character N of the variable MACHINE into the state, and `say N` into the result. */
+const source = `export function create(snapshot) {
+  let kept = Buffer.from(snapshot ?? []).toString();
+  return {
+    apply(payload) {
+      const [verb, position] = Buffer.from(payload).toString().split(" ");
+      if (verb === "keep") kept += process.env.MACHINE[position];
+      return { ok: true, text: verb === "say" ? process.env.MACHINE[position] : "" };
+    },
+    query: () => ({ ok: true, text: kept }),
+    snapshot: () => Buffer.from(kept),
+  };
+}`;
+const all = [0, 1, 2, 3];
+
+test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd machines are corrected", async (t) => {
+  t.timeout(600_000);
+  const dir = await initWith(4, source);
+  const cluster = clusterIn(t, dir);
+  const start = async (node: number, MACHINE: string): Promise<void> => {
+    if (cluster.processes[node] !== undefined) await cluster.end(node, "SIGTERM");
+    cluster.start(node, { ...mostlyIdle, MACHINE: MACHINE + node, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1000" });
+  };
+  const untilAll = (about: string | undefined): Promise<true> =>
+    eventually(`a disagreement about ${about}`, async () => {
+      const statuses = await Promise.all(all.map(cluster.status));
+      return statuses.every((status) => status !== undefined && status.disagreement?.about === about) || undefined;
+    });
+  await Promise.all(all.map((node) => start(node, `${node}00`)));
+  await using ledger = ledgerOf(await cluster.client());
+
+  await ledger.sendAll(["keep 0", ...Array<string>(1000).fill("pass")]);
+  await untilAll("states");
+  await untilLogged(cluster, 0, /validators disagree: by index 1000, their states differ/);
+  await untilPage(`${httpOf(cluster, 0)}/readyz?verbose`, /\[-\] agreement.*not ready/s);
+  await untilPage(`${httpOf(cluster, 0)}/metrics`, /^juno_disagreement_index 1000$/m);
+  t.regex(await juno(t, 1, dir, "status", "--timeout", "60"), /node3: validators disagree: by index 1000/);
+  await juno(t, 0, dir, "readonly", "on", "disagreement", "--timeout", "120");
+  await Promise.all([start(1, "000"), start(2, "010"), start(3, "010")]);
+  await untilAll(undefined);
+  await juno(t, 0, dir, "readonly", "off", "--timeout", "120");
+
+  const { index } = await ledger.send("say 1");
+  await untilAll("results");
+  t.true(((await cluster.status(0))?.disagreement?.index ?? 0) >= index);
+  // Node 2 must report first. Otherwise its old report and node 3's next mistake could count as two that differ.
+  await Promise.all([start(2, "000"), cluster.end(3, "SIGTERM")]);
+  await untilLogged(cluster, 0, /their results differ.*validators agree again/s);
+  await start(3, "001");
+  await untilAll(undefined);
+
+  // To the other three, this node is a liar.
+  const odd = cluster.processes[3];
+  await ledger.send("say 2");
+  t.is(await odd?.exited, 1);
+  await untilLogged(cluster, 3, /state at index \d+ differs/);
+  await start(3, "000");
+  await cluster.agreement();
+  await untilAll(undefined);
+  t.is(cluster.processes[0]?.output.match(/validators disagree/g)?.length, 2);
+  await untilPage(`${httpOf(cluster, 0)}/readyz`, /^ready/);
+
+  // With four different results, no machine is right. A node may outlast the quorum that it needs to learn that.
+  ledger.send("say 3").catch(() => undefined);
+  await Promise.race(cluster.processes.map((node) => node?.exited));
+  for (const node of all) await cluster.end(node, "SIGKILL");
+  // A slow node stops before its own report. With a fifth result, any three reports contradict this module.
+  const fixed = saved(dir, "fixed.mjs", source.replaceAll("process.env.MACHINE[position]", '"000x"[position]'));
+  const next = join(dir, "next");
+  const sources = all.map((node) => join(dir, `node${node}`));
+  const flags = ["-n", "1", "--base-port", "0", "--application", fixed, "--replay-with", fixed];
+  t.regex(await juno(t, 1, next, "recover", ...sources, ...flags), /RESULTS DIFFER/);
+  const successor = clusterIn(t, next);
+  successor.start(0, mostlyIdle);
+  await using recovered = ledgerOf(await successor.client());
+  t.is((await recovered.query("application", "kept")).text, "0");
+});
+
+test.serial("a corrected gateway drops the results that it has stored for the other side", async (t) => {
+  const cluster = clusterIn(t, await initWith(2, source));
+  const config = must(readGatewayConfig(cluster.layout.gateway, {}, {}));
+  const untilGatewayShows = async (index: number, MACHINE: string): Promise<void> => {
+    process.env.MACHINE = MACHINE;
+    const { url, stop } = must(await startGateway(config, { env: {}, onNote: () => undefined }));
+    await eventually(`the result ${MACHINE}`, async () => {
+      const [entry] = await openLedger(url)
+        .entries(index, 1, { text: true })
+        .catch(() => []);
+      return entry?.text === MACHINE || undefined;
+    }).finally(stop);
+  };
+  cluster.start(0, { ...mostlyIdle, MACHINE: "a" });
+  cluster.start(1, { ...mostlyIdle, MACHINE: "b" });
+  await using ledger = ledgerOf(await cluster.client());
+  const { index } = await ledger.send("say 0");
+  await untilGatewayShows(index, "b");
+
+  await cluster.end(1, "SIGTERM");
+  cluster.start(1, { ...mostlyIdle, MACHINE: "a" });
+  await t.notThrowsAsync(untilGatewayShows(index, "a"));
+});

@@ -1,0 +1,39 @@
+/** consensus/idle.ts lets a host sleep. In simulated runs, every tick that it would sleep through has to be without effect. */
+import test from "ava";
+import { idleTicks } from "../../consensus/idle.ts";
+import type { State } from "../../consensus/state.ts";
+import { step } from "../../consensus/step.ts";
+import { cases } from "../search-size.ts";
+import { simulate } from "./simulation.ts";
+
+/** Copies what a tick of an idle core changes. */
+function copyOf(core: State): State {
+  const { role, sync, rounds, timeouts, answers, heldVotes } = core;
+  return { ...core, ...structuredClone({ role, sync, rounds, timeouts, answers, heldVotes }) };
+}
+
+test("ticks that count as idle have no effect, and both leaders and followers have them", (t) => {
+  const sleepers = new Set<string>();
+  const effects: unknown[] = [];
+  const sleep = (core: State | undefined): void => {
+    if (core === undefined || idleTicks(core) === 0) return;
+    sleepers.add(core.role.kind);
+    const copy = copyOf(core);
+    for (let left = idleTicks(core); left > 0; left--) effects.push(...step(copy, { kind: "tick" }));
+  };
+  for (let seed = 1; seed <= cases(12); seed++) {
+    const { failure } = simulate({
+      seed,
+      options: { nodes: 4, commands: 5, burst: 0 },
+      watch: [
+        {
+          name: "IdleTicks",
+          onStep: (_, node, actor) => (actor === "consensus" ? sleep(node.actors?.consensus.core) : undefined),
+        },
+      ],
+    });
+    t.is(failure, undefined);
+  }
+  t.deepEqual(effects, []);
+  t.deepEqual([...sleepers].sort(), ["follower", "leader"]);
+});
