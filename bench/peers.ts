@@ -11,11 +11,14 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { floodCommand } from "../client/flood.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
+import { generatorOf } from "./harness/generator.ts";
 import { createLatencyHistogram, recordMs } from "./harness/hdr.ts";
 import { packageRoot } from "./harness/installation.ts";
+import { createJournal, type Journal } from "./harness/journal.ts";
 import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "./harness/keep-open.ts";
 import { floodSeconds, warmUpCommands } from "./harness/measure-flood.ts";
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
+import { observe } from "./harness/observe.ts";
 import { runOpenLoop } from "./harness/open-loop.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import { warmUp } from "./harness/warm-up.ts";
@@ -53,6 +56,8 @@ type PeerLoad = Load & {
 };
 
 type Figure = { readonly metric: string; readonly unit: string; readonly value: number };
+
+type System = BenchCluster | EtcdCluster | PostgresCluster;
 
 type Systems = {
   readonly juno: BenchCluster;
@@ -217,8 +222,9 @@ async function measureInTurn(
       const { perMessage, rate } = load;
       // Floods have warmed the systems up.
       if (rate !== undefined && run < 1) continue;
+      const journal = run > 0 ? session.journal : createJournal();
       const measures = {
-        Juno: measureJuno,
+        Juno: (...args: Parameters<typeof measureEtcd>) => measureJuno(...args, journal),
         etcd: measureEtcd,
         PostgreSQL: measurePostgres,
         [byH2load]: measureByH2load,
@@ -237,8 +243,13 @@ async function measureInTurn(
   return rows.sort((a, b) => order.indexOf(a.x) - order.indexOf(b.x));
 }
 
-function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
-  return figuresOf(load.juno ?? juno, load, seconds, (commands, key) => load.driver.send(key, commands));
+/** Only Juno's floods get a limit named: the other systems do not report their threads and syncs. */
+function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number, journal: Journal): Promise<Figure[]> {
+  const cluster = load.juno ?? juno;
+  if (load.rate !== undefined) return figuresOf(cluster, load, seconds, (count, key) => load.driver.send(key, count));
+  const generators = [generatorOf(load.driver, cluster.signal)];
+  const flood = { batched: true, open: load.open, batch: load.perMessage, seconds };
+  return withProcessorTime(cluster, () => observe({ ...cluster, generators }, flood, `Juno, ${load.name}`, journal));
 }
 
 async function measureEtcd({ etcd }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
@@ -279,17 +290,23 @@ async function measureByH2load(
 }
 
 /** Gives a system one load. */
-async function figuresOf(
-  { cpuMs, signal }: BenchCluster | EtcdCluster | PostgresCluster,
+function figuresOf(
+  system: System,
   load: PeerLoad,
   seconds: number,
   send: (commands: number, key: number) => Promise<void>,
 ): Promise<Figure[]> {
+  return withProcessorTime(system, () =>
+    load.rate === undefined
+      ? keepOpen(load, { seconds }, send, system.signal)
+      : sendSteadily(load.rate, seconds, send, system.signal),
+  );
+}
+
+async function withProcessorTime({ cpuMs }: System, sendLoad: () => Promise<LoadFigures>): Promise<Figure[]> {
   const cpuBefore = await cpuMs();
   const clientBefore = process.cpuUsage();
-  const { commands, commandsPerSecond, p50Ms, p99Ms } = await (load.rate === undefined
-    ? keepOpen(load, { seconds }, send, signal)
-    : sendSteadily(load.rate, seconds, send, signal));
+  const { commands, commandsPerSecond, p50Ms, p99Ms } = await sendLoad();
   const { user, system } = process.cpuUsage(clientBefore);
   const cpuUs = ((await cpuMs()) - cpuBefore) * 1000;
   return [
@@ -361,7 +378,7 @@ function pictures({ setup, summary }: RunFile): Picture[] {
     picture(
       "peers",
       setup,
-      title,
+      [title, `${setup.placed}. The limits and conditions below are Juno's.`],
       panels.map((one) => ({ ...one, width: 420 })),
       1,
     ),

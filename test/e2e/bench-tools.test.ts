@@ -11,10 +11,17 @@ import { oneOf } from "./bench-run-file.ts";
 const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
 
 inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
-  const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
+  const { rows, settings, notes, conditions } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
   t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
   t.is(loads.size, 7);
+  t.deepEqual(
+    conditions?.observations.map(({ name }) => name).sort(),
+    [...loads]
+      .filter((load) => !String(load).includes("steady"))
+      .map((load) => `Juno, ${load}`)
+      .sort(),
+  );
   t.true(loads.has("key-value store, 2 clients"));
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
