@@ -25,6 +25,8 @@ export function limitOf(usage: Usage): keyof Usage | undefined {
 
 /** Whether the cost of a command moves in one direction from run to run, and by more than `driftMax` in all. */
 export function drifts(costs: readonly number[]): boolean {
+  // Any two different runs have a direction.
+  if (costs.length < 3) return false;
   const directions = new Set(costs.slice(1).map((cost, i) => Math.sign(cost - (costs[i] ?? 0))));
   return directions.size === 1 && Math.min(...costs) < (1 - driftMax) * Math.max(...costs);
 }

@@ -29,6 +29,7 @@ test("a cluster is warm after enough commands, once their cost has stopped falli
     false,
     false,
   ]);
+  t.false(drifts([100, 50]));
 });
 
 test("the limit is the exhausted resource", (t) => {
