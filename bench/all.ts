@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 45 minutes on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about an hour on two cores. */
 
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
@@ -24,6 +24,8 @@ export type AllFlags = CommonFlags & { readonly against?: string; readonly only?
 
 /** The length of each measurement. Starts and warm-ups take half of the total time, whatever this is. */
 const seconds = 3;
+/** Three runs rise or fall in a row by chance in a third of all series, which cannot be told from a drift. */
+const runs = 5;
 
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
   const chosen: readonly PartName[] = only ?? [
@@ -37,7 +39,7 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     only === undefined,
   );
   if (only === undefined && !flags.quick)
-    context.process.stderr.write("Estimated duration of all parts: about 45 minutes.\n");
+    context.process.stderr.write("Estimated duration of all parts: about an hour.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   for (const name of chosen) {
@@ -76,21 +78,24 @@ function partsOf(
   // The demo warms a cluster up in a third of the time. `peers`, `cores` and `hosts` measure std/money.
   const demo = { ...common, workload: "demo" };
   return {
-    peers: part(peersBenchmark, common, { seconds }),
+    peers: part(peersBenchmark, common, { seconds, runs }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, onFour, { seconds }),
-    // A checkpoint of 100,000 accounts would slow down one short measurement and miss the next, which distorts their ratio.
-    cores: part(coresBenchmark, { ...onFour, only: ["validator", "cluster", "pool"] }, { seconds, accounts: 10_000 }),
-    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds }),
+    cores: part(
+      coresBenchmark,
+      { ...onFour, only: ["validator", "cluster", "pool"] },
+      { seconds, runs, accounts: 10_000 },
+    ),
+    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds, runs }),
     latency: part(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },
       { rates: [200, 1000, 2500, 4000, 8000, 12_000], seconds },
     ),
-    flood: part(floodBenchmark, { ...demo, open: [1, 16, 256], batched: false, every: 500 }, { seconds }),
-    recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs: 3 }),
+    flood: part(floodBenchmark, { ...demo, open: [1, 16, 256], batched: false, every: 500 }, { seconds, runs }),
+    recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs }),
     history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),

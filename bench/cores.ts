@@ -6,8 +6,8 @@
 
 import { availableParallelism } from "node:os";
 import { layouts } from "../config/layouts.ts";
-import { timeoutScaleFor } from "../config/shared-processors.ts";
 import type { EngineName } from "../pools/engine.ts";
+import { clusterInFlight, equalWorkSettings } from "./cores/equal-work.ts";
 import {
   aboveIdealNotes,
   limitNotes,
@@ -111,6 +111,9 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   if (turns.entrants.length === 0 && !hasPool)
     throw new Error("these parts do not apply to this workload, layout or system; leave out --only");
   const validatorLoad = workloadTitle(settingsOf(validatorWorkload(flags)));
+  const skipsCheckpoints =
+    only.some((name) => name === "validator" || name === "cluster") &&
+    !session.settings.has("consensus.checkpointEntries");
   const settings = {
     ...settingsOf(only.join() === "validator" ? validatorWorkload(flags) : workload),
     validatorLoad,
@@ -119,6 +122,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
     varied,
     only,
     runs,
+    ...(skipsCheckpoints && { checkpoints: "skipped" }),
     ...extents.settings,
   };
   session.plan(
@@ -130,7 +134,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const feeder = usable.ok && Math.max(...counts) < cores ? "runs on other cores" : "shares its cores";
   const notes = {
     validator: `the one validator gets commands that were signed beforehand; their sender ${feeder}.`,
-    cluster: "a cluster's nodes and clients share the cores of each measurement.",
+    cluster: `a cluster's nodes and clients share the cores of each measurement, with at least ${clusterInFlight.toLocaleString("en")} commands in flight.`,
     pool: "independent processes check the same signatures as the pool, one process on each core: their sum is what the machine allows.",
     threads: "a cluster's threads are those of the layout spread, each on the node where it is busiest.",
   };
@@ -235,7 +239,7 @@ function validatorEntrants(plan: Plan, session: Session): Entrant[] {
   return layoutsOf(session).flatMap((layout) => {
     const subject: Subject = {
       name: `${validatorSeries}, ${layout}`,
-      variant: { label: "", nodes: 1, set: [...session.set, `threads.layout=${layout}`] },
+      variant: { label: "", nodes: 1, set: equalWorkSettings([...session.set, `threads.layout=${layout}`]) },
       use: { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator },
       floods: { "": { batched: true, ...extents.measured } },
       spare: processors.slice(Math.max(...counts), availableParallelism()),
@@ -245,9 +249,12 @@ function validatorEntrants(plan: Plan, session: Session): Entrant[] {
   });
 }
 
-function clusterSubject({ flags, extents }: Plan, set: readonly string[]): Subject {
+function clusterSubject({ flags, extents }: Plan, set: readonly string[], inFlight?: number): Subject {
   const workload = workloadOf(flags);
-  const { batched, single } = equalFloods(workload, extents.measured);
+  const { batched, single } = equalFloods(workload, {
+    ...extents.measured,
+    open: inFlight && Math.max(inFlight, workload.keys),
+  });
   return {
     name: `${flags.nodes} nodes`,
     variant: { label: "", nodes: flags.nodes, set },
@@ -259,11 +266,9 @@ function clusterSubject({ flags, extents }: Plan, set: readonly string[]): Subje
 }
 
 function clusterEntrants(plan: Plan, session: Session): Entrant[] {
-  // With timeouts that suit all cores, commands are late on the fewest. Clients then send copies, whose cost would inflate the speed-up.
-  const scale = timeoutScaleFor(plan.flags.nodes, Math.min(...plan.counts));
-  const isScaled = plan.processors !== undefined && scale > 1 && !session.settings.has("consensus.timeoutScale");
-  const set = isScaled ? [...session.set, `consensus.timeoutScale=${scale}`] : session.set;
-  return entrantsOf(clusterSubject(plan, set), plan, session);
+  const fewestCores = plan.processors === undefined ? availableParallelism() : Math.min(...plan.counts);
+  const set = equalWorkSettings(session.set, { nodes: plan.flags.nodes, fewestCores });
+  return entrantsOf(clusterSubject(plan, set, clusterInFlight), plan, session);
 }
 
 function threadsEntrants(plan: Plan, session: Session): Entrant[] {

@@ -117,16 +117,17 @@ function picturesOf({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: "commands/s" },
     marks: [{ kind: "line", dots: true, points: ofValidator }],
   };
+  const skipped = settings.checkpoints === "skipped" ? "; no checkpoints" : "";
   const loadsOf = (metric: string): string[] => [
     ...(x.title === threadsName
       ? ["Cores cannot be chosen on this system, so every measurement has all of them."]
       : []),
-    ...(ofValidator.length > 0 ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand`] : []),
+    ...(ofValidator.length > 0 ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand${skipped}`] : []),
     ...(ofMetric(summary, metric).some(({ series }) => series === poolSeries)
       ? [`The ${poolSeries} only checks signatures; ${aloneSeries} do the same, and show what the machine allows.`]
       : []),
     ...(ofMetric(summary, metric).some(({ series }) => series.endsWith("batching"))
-      ? [`${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores`]
+      ? [`${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores${skipped}`]
       : []),
   ];
   const panels = ofValidator.length > 0 ? [rates, speedUp] : [speedUp];

@@ -1,6 +1,7 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
+import { equalWorkSettings } from "../../bench/cores/equal-work.ts";
 import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
 import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
@@ -121,6 +122,18 @@ test("speed-ups are over the fewest cores, and the busiest serial thread sets th
     limitNotes(threadRows({ series: "a", run: 1 }, us, 10)).join(),
     /the applier thread allows 50,000\/s .* verifier\.threads is at least 4\. .* verifier 70 %, applier 20 %/,
   );
+});
+
+test("nodes accept the settings for a speed-up at every size, and the user's own take precedence", (t) => {
+  const settingsOf = (own: string[], nodes: number) =>
+    Object.fromEntries(readNodeSettings(equalWorkSettings(own, { nodes, fewestCores: 1 }), {}));
+  t.deepEqual(settingsOf([], 4), {
+    "consensus.checkpointEntries": [String(2 ** 40)],
+    "consensus.timeoutScale": ["10"],
+  });
+  t.like(settingsOf([], 64), { "consensus.timeoutScale": ["60"] });
+  const own = ["consensus.checkpointEntries=500", "consensus.timeoutScale=2"];
+  t.deepEqual(equalWorkSettings(own, { nodes: 4, fewestCores: 1 }), own);
 });
 
 test("a speed-up above the ideal gets a warning", (t) => {
