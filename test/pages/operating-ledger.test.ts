@@ -105,14 +105,11 @@ test.serial("gives an auditor statements and receipts without a node", async (t)
     untilAnswers(`${url}/v1/books`),
   );
   t.regex(await ask(auditor, "books", "statement", "trade", "Assets:Bank", "--gateway", url), /INV-1 .*9745\.00/);
-  // The validator logs a report of its clock every second, so the page's entry 1234 is not always a client's command.
-  const { entries } = await (await fetch(`${url}/v1/entries?from=1234&limit=1`)).json();
-  const { command } = entries[0];
-  t.regex(command, /^(ObserveAccount once|clock)$/);
-  t.regex(
-    await ask(reader, "verify", join(auditor.folder, "receipt.json")),
-    new RegExp(`^Valid: .* at index 1234,[^]*^command +${command}$`, "m"),
-  );
+  const verified = await ask(reader, "verify", join(auditor.folder, "receipt.json"));
+  t.regex(verified, /^Valid: .* at index 1234,/);
+  // The validator logs reports between the commands, so the page's entry 1234 may be one of those.
+  const { entries } = await (await fetch(`${url}/v1/entries?from=1234&limit=1&reports=0`)).json();
+  t.regex(verified, entries[0]?.index === 1234 ? /^command +ObserveAccount once$/m : /^sent by +validator 0 /m);
 });
 
 withTool("curl")("names a caller, and revokes it (needs curl)", async (t) => {
