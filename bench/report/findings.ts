@@ -156,6 +156,10 @@ function describeLimit(
   const withSyncs = usage.thread + usage.disk;
   if (limit === undefined && omitsWaits && threadName === "actors" && withSyncs >= fullShare)
     return { name, text: "one thread of a node (with its syncs, actors was", share: withSyncs };
+  // If that thread shares one core with all others, the core is idle only during its syncs.
+  const isOneCore = /\bcores=1$/.test(name);
+  if (limit === undefined && isOneCore && threadName === "actors" && usage.cores + usage.disk >= fullShare)
+    return { name, text: "one core (with the waits for syncs, it was", share: usage.cores + usage.disk };
   const waiting = load === "flood" ? "the commands in flight" : "round trips or the gateway";
   return {
     name,

@@ -76,6 +76,18 @@ test("a run names limits and conditions, and a comparison names those that diffe
   t.notRegex(renderComparison(onDisk, runOn("ext4", 4, "packed", 16)), /Warning/);
 });
 
+test("one core that idles only during its node's syncs is the limit", (t) => {
+  const run = runOn("ext4", 3, "single", 16);
+  const limitOn = (name: string) => {
+    const usage = { ...idle, cores: 0.8, thread: 0.65, disk: 0.15 };
+    const seen = { name, usage, threadName: "actors", otherPrograms: 0, leaderChanges: 0, cpuUsPerCommand: 1 };
+    const observations: Observation[] = [{ ...seen, load: "flood" }];
+    return findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } })[0];
+  };
+  t.is(limitOn("cores=1"), "Limited by one core (with the waits for syncs, it was 95 % busy).");
+  t.is(limitOn("cores=2"), "Limited by the commands in flight (the cores were only 80 % busy).");
+});
+
 test("a generator sends with all keys, and is not busy while its thread is kept waiting", async (t) => {
   const keys = new Set<number>();
   const send: Driver["send"] = (key) => {
