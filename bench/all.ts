@@ -86,7 +86,7 @@ function partsOf(
     cores: part(
       coresBenchmark,
       { ...onFour, only: ["validator", "cluster", "pool"] },
-      { seconds, runs, accounts: 10_000 },
+      { seconds: 2 * seconds, runs, accounts: 10_000 },
     ),
     throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds, runs }),
     latency: part(

@@ -6,7 +6,6 @@
 
 import { availableParallelism } from "node:os";
 import { layouts } from "../config/layouts.ts";
-import type { EngineName } from "../pools/engine.ts";
 import { clusterInFlight, equalWorkSettings } from "./cores/equal-work.ts";
 import {
   aboveIdealNotes,
@@ -17,22 +16,23 @@ import {
   threadsName,
   validatorSeries,
 } from "./cores/figures.ts";
-import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./harness/cores-part.ts";
+import { estimatedPoolSeconds, measurePool, type PoolPlan } from "./cores/pool.ts";
+import { meanOf, mergedObservation, type Slice, sliceCountOf, sliceSecondsMin, slicesOf } from "./cores/slices.ts";
+import type { CoresFigure } from "./harness/cores-part.ts";
 import { coreCounts, setMask, usableProcessors } from "./harness/cpu-mask.ts";
 import { floodSecondsOf } from "./harness/durations.ts";
 import { type CoresPart, coresPartNames, type ExtentFlags, type WorkloadFlags } from "./harness/flags.ts";
 import { equalFloods } from "./harness/flood-entrant.ts";
 import type { Flood } from "./harness/generator.ts";
-import { moduleFile } from "./harness/installation.ts";
-import { busyMetric, type Extents, extentsOf } from "./harness/measure-flood.ts";
-import { askProcess } from "./harness/measuring-process.ts";
-import { observe } from "./harness/observe.ts";
+import { createJournal, type Observation } from "./harness/journal.ts";
+import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
+import { type Observed, observe } from "./harness/observe.ts";
 import { presignedGenerator } from "./harness/presigned.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import type { SweptCluster } from "./harness/sweep.ts";
-import { type Entrant, estimatedSeconds, inTurns, takeTurns } from "./harness/take-turns.ts";
-import { busiestDuring, threadsObstacle } from "./harness/thread-times.ts";
-import { settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
+import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
+import { busiestDuring, byThread, type ThreadTimes, threadsObstacle } from "./harness/thread-times.ts";
+import { at, settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import type { Measured } from "./report/run-file.ts";
 import { labelled, type Row, summarize } from "./report/series.ts";
 
@@ -45,22 +45,10 @@ export type CoresFlags = CommonFlags &
     readonly audit?: boolean;
   };
 
-type Plan = {
-  readonly flags: CoresFlags;
-  /** Undefined where masks cannot be set. */
-  readonly processors: readonly number[] | undefined;
-  readonly counts: readonly number[];
-  readonly runs: number;
-  readonly extents: Extents;
-  readonly rows: Row[];
-  readonly addRates: (count: number, run: number, figures: readonly CoresFigure[]) => void;
-};
+type Plan = PoolPlan & { readonly flags: CoresFlags; readonly rows: Row[] };
 
 /** With more processors, one is kept for the validator's load generator. */
 const sharedProcessorsMax = 4;
-/** Time for all independent processes to start and warm up. */
-const startMs = 1500;
-const part = moduleFile("bench/harness/cores-part");
 
 export const coresBenchmark: Benchmark<CoresFlags> = {
   name: "cores",
@@ -125,10 +113,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
     ...(skipsCheckpoints && { checkpoints: "skipped" }),
     ...extents.settings,
   };
-  session.plan(
-    settings,
-    estimatedSeconds(turns, session) + (hasPool ? runs * counts.length * 2 * (poolSecondsOf(plan) + 2) : 0),
-  );
+  session.plan(settings, estimatedSeconds(turns, session) + (hasPool ? estimatedPoolSeconds(plan) : 0));
   await takeTurns(turns, session);
   if (hasPool) await measurePool(plan, session);
   const feeder = usable.ok && Math.max(...counts) < cores ? "runs on other cores" : "shares its cores";
@@ -190,6 +175,16 @@ type Subject = Pick<Entrant, "name" | "variant" | "use"> & {
   readonly spare: readonly number[];
   /** Whether the times of its threads are recorded. */
   readonly hasThreadRows: boolean;
+  readonly sliceSecondsMin: number;
+};
+
+type MeasuredSlice = {
+  readonly series: string;
+  readonly count: number;
+  readonly result: Observed;
+  readonly seen: Observation;
+  /** Undefined if the times of threads are not recorded. */
+  readonly us: ThreadTimes | undefined;
 };
 
 /** One cluster whose mask alternates, or else one for each number of verifying threads. */
@@ -197,27 +192,44 @@ function entrantsOf(subject: Subject, plan: Plan, session: Session): Entrant[] {
   const { name, variant, use, spare } = subject;
   const { processors, counts, rows } = plan;
   const xName = processors === undefined ? threadsName : "cores";
-  const measureAt = async (cluster: SweptCluster, count: number, run: number): Promise<void> => {
-    using _moved = processors && moveTo(cluster, processors.slice(0, count), spare, processors);
-    const observable = { ...cluster, ...(processors && { mask: { cores: count, isShared: spare.length === 0 } }) };
+  const floods = Object.values(subject.floods);
+  const rounds = sliceCountOf(plan.extents.measured.seconds, subject.sliceSecondsMin);
+  const measureSlice = async (cluster: SweptCluster, { count, mask }: Slice): Promise<MeasuredSlice[]> => {
+    using _moved = mask && processors && moveTo(cluster, mask, spare, processors);
+    const observable = { ...cluster, ...(mask && { mask: { cores: count, isShared: spare.length === 0 } }) };
     const pids = subject.hasThreadRows && count === Math.max(...counts) ? cluster.pids : [];
+    const measured: MeasuredSlice[] = [];
     for (const [sending, flood] of Object.entries(subject.floods)) {
       const series = labelled(name, sending);
+      const journal = createJournal();
+      const shortened = { ...flood, seconds: flood.seconds && flood.seconds / rounds };
       const { result, us } = await busiestDuring(pids, () =>
-        observe(observable, flood, `${series}, ${xName}=${count}`, session.journal),
+        observe(observable, shortened, `${series}, ${xName}=${count}`, journal),
       );
-      plan.addRates(count, run, [{ series, unit: "commands/s", value: result.commandsPerSecond }]);
-      rows.push({ series, xName, x: count, run, metric: busyMetric, unit: "%", value: 100 * result.busy });
-      if (pids.length > 0) rows.push(...threadRows({ series: validatorSeries, run }, us, result.commands));
+      measured.push({ series, count, result, us: pids.length > 0 ? us : undefined, seen: at(journal.observations, 0) });
     }
+    return measured;
   };
-  const floods = Object.values(subject.floods);
+  const record = (slices: readonly MeasuredSlice[], run: number): void => {
+    const { series, count, us } = at(slices, 0);
+    const mean = (read: (result: Observed) => number): number => meanOf(slices, ({ result }) => read(result));
+    session.journal.observations.push(mergedObservation(slices.map(({ seen }) => seen)));
+    plan.addRates(count, run, [{ series, unit: "commands/s", value: mean((result) => result.commandsPerSecond) }]);
+    rows.push({ series, xName, x: count, run, metric: busyMetric, unit: "%", value: 100 * mean(({ busy }) => busy) });
+    if (us === undefined) return;
+    const meanUs = byThread((thread) => meanOf(slices, (slice) => slice.us?.[thread] ?? 0));
+    const commands = mean((result) => result.commands);
+    rows.push(...threadRows({ series: validatorSeries, run }, meanUs, commands));
+  };
   const measureEach =
     (some: readonly number[]): Entrant["measure"] =>
     async (cluster, run) => {
       // A node's work during a pause for signing would count towards a flood, and the machine's speed could change between two that are compared.
       for (const generator of cluster.generators) await generator.prepare?.(some.flatMap(() => floods));
-      for (const count of session.random.shuffled(some)) await measureAt(cluster, count, run);
+      const measured: MeasuredSlice[] = [];
+      for (const slice of slicesOf(session.random.shuffled(some), rounds, processors))
+        measured.push(...(await measureSlice(cluster, slice)));
+      for (const slices of Map.groupBy(measured, ({ seen }) => seen.name).values()) record(slices, run);
     };
   // Signing beforehand takes about as long as the flood.
   const seconds = floodSecondsOf({ ...variant, ...use }, floods) * (use.feed === undefined ? 1 : 2);
@@ -244,6 +256,7 @@ function validatorEntrants(plan: Plan, session: Session): Entrant[] {
       floods: { "": { batched: true, ...extents.measured } },
       spare: processors.slice(Math.max(...counts), availableParallelism()),
       hasThreadRows: layout === "spread" && threadsObstacle() === undefined,
+      sliceSecondsMin,
     };
     return entrantsOf(subject, plan, session);
   });
@@ -262,6 +275,8 @@ function clusterSubject({ flags, extents }: Plan, set: readonly string[], inFlig
     floods: { "client batching": batched, "leader batching": single },
     spare: [],
     hasThreadRows: false,
+    // Its commands in flight take up to a second.
+    sliceSecondsMin: 2 * sliceSecondsMin,
   };
 }
 
@@ -287,23 +302,6 @@ function threadsEntrants(plan: Plan, session: Session): Entrant[] {
   return [{ name, variant, use, floods: Object.values(floods), measure: measureThreads }];
 }
 
-function poolSecondsOf({ flags, extents }: Plan): number {
-  return extents.measured.seconds ?? (flags.quick ? 1 : 3);
-}
-
-function measurePool(plan: Plan, session: Session): Promise<void> {
-  const { engine, signal } = session;
-  const seconds = poolSecondsOf(plan);
-  const pools = plan.counts.map((threads) => ({ name: `${poolSeries} of ${threads}`, threads }));
-  return inTurns(pools, plan.runs, session, async ({ threads }, run) => {
-    const masks = Array.from({ length: threads }, (_, i) => plan.processors?.slice(i, i + 1) ?? []);
-    plan.addRates(threads, run, [
-      ...(await runOn(masks.flat(), { part: "pool", engine, threads, seconds }, signal)),
-      ...(await runAlone(masks, engine, seconds, signal)),
-    ]);
-  });
-}
-
 /** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */
 function moveTo(
   { pids }: SweptCluster,
@@ -314,37 +312,6 @@ function moveTo(
   for (const pid of pids) setMask(pid, mask);
   setMask(process.pid, spare.length > 0 ? spare : mask);
   return { [Symbol.dispose]: () => setMask(process.pid, all) };
-}
-
-/** Runs one measurement on these processors, or on all if none are given. */
-function runOn(processors: readonly number[], job: CoresJob, signal: AbortSignal): Promise<readonly CoresFigure[]> {
-  if (processors.length === 0) return askProcess([process.execPath, part], job, signal);
-  return askProcess(["taskset", "-c", processors.join(","), process.execPath, part], job, signal);
-}
-
-/** Runs one process with each of these masks at the same time, and adds up their rates. */
-async function runAlone(
-  masks: readonly (readonly number[])[],
-  engine: EngineName,
-  seconds: number,
-  signal: AbortSignal,
-): Promise<readonly CoresFigure[]> {
-  const failed = new AbortController();
-  const either = AbortSignal.any([signal, failed.signal]);
-  const from = Date.now() + startMs;
-  const jobs = masks.map((mask) => runOn(mask, { part: "alone", engine, from, seconds }, either));
-  try {
-    const figures = (await Promise.all(jobs)).flat();
-    const sum = (of: (figure: CoresFigure) => number) => figures.reduce((total, figure) => total + of(figure), 0);
-    const value = sum((figure) => figure.value);
-    const cpuUs = sum((figure) => figure.value * (figure.cpuUs ?? 0)) / value;
-    return [{ series: aloneSeries, unit: "signatures/s", value, cpuUs }];
-  } catch (error) {
-    // Stop the others: their results are useless, and they would slow down the next measurement.
-    failed.abort(error);
-    await Promise.allSettled(jobs);
-    throw error;
-  }
 }
 
 function line(figures: readonly CoresFigure[]): string {

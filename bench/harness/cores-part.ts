@@ -12,7 +12,13 @@ import { answerJob } from "./measuring-process.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
 export type CoresJob =
-  | { readonly part: "pool"; readonly engine: EngineName; readonly threads: number; readonly seconds: number }
+  | {
+      readonly part: "pool";
+      readonly engine: EngineName;
+      readonly threads: number;
+      readonly warmUpSeconds: number;
+      readonly seconds: number;
+    }
   /** `from` is when to measure, in milliseconds since 1970, so that independent processes work at the same time. */
   | { readonly part: "alone"; readonly engine: EngineName; readonly from: number; readonly seconds: number };
 
@@ -28,7 +34,7 @@ export const poolSeries = "verifier pool";
 export const aloneSeries = "independent processes";
 /** Signatures in one batch: what a busy receiver packs at most (actors/receiver.ts). */
 const batchChecks = 1024;
-/** Warm-up batches for each thread: on a busy machine, half a second is too short for V8 to compile the hot paths. */
+/** Warm-up batches for each thread: on a busy machine, a fixed time may be too short for V8 to compile the hot paths. */
 const warmUpBatches = 40;
 /** Each process works on for this time, so that the last measured batches of the others run under full load too. */
 const afterMs = 200;
@@ -45,13 +51,13 @@ function measure(job: CoresJob, signal: AbortSignal): Promise<CoresFigure[]> {
 }
 
 async function measurePool(
-  { engine, threads, seconds }: CoresJob & { part: "pool" },
+  { engine, threads, warmUpSeconds, seconds }: CoresJob & { part: "pool" },
   signal: AbortSignal,
 ): Promise<CoresFigure[]> {
   const batch = commandBatch(await loadEngine(engine), batchChecks, true, "shared");
   const verifier = await startPiscinaVerifier({ engine, threads, name: "bench" });
   try {
-    await keepBusy(0.5, warmUpBatches * threads);
+    await keepBusy(warmUpSeconds, warmUpBatches * threads);
     return [checkFigure(poolSeries, await keepBusy(seconds))];
   } finally {
     await verifier.close();

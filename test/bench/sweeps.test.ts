@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { equalWorkSettings } from "../../bench/cores/equal-work.ts";
 import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
+import { mergedFigures, sliceCountOf, slicesOf } from "../../bench/cores/slices.ts";
 import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
@@ -134,6 +135,23 @@ test("nodes accept the settings for a speed-up at every size, and the user's own
   t.like(settingsOf([], 64), { "consensus.timeoutScale": ["60"] });
   const own = ["consensus.checkpointEntries=500", "consensus.timeoutScale=2"];
   t.deepEqual(equalWorkSettings(own, { nodes: 4, fewestCores: 1 }), own);
+});
+
+test("slices cancel a slow processor and a steady change of the machine's speed", (t) => {
+  const speeds = new Map([
+    [4, 80],
+    [7, 100],
+  ]);
+  const slices = slicesOf([1, 2], sliceCountOf(6, 1.5), [...speeds.keys()]);
+  const figures = slices.map(({ count, mask = [] }, i) => ({
+    series: String(count),
+    unit: "1/s",
+    value: mask.reduce((sum, processor) => sum + (speeds.get(processor) ?? 0) + 3 * i, 0),
+  }));
+  const [one, two] = mergedFigures(figures).map(({ value }) => value);
+  t.is(two, 2 * (one ?? 0));
+  t.deepEqual(slicesOf([1], 2, [4, 7]), Array(2).fill({ count: 1, mask: [4] }), "the other may feed the validator");
+  t.is(sliceCountOf(undefined, 1.5), 1);
 });
 
 test("a speed-up above the ideal gets a warning", (t) => {
