@@ -193,7 +193,8 @@ function entrantsOf(subject: Subject, plan: Plan, session: Session): Entrant[] {
   const { processors, counts, rows } = plan;
   const xName = processors === undefined ? threadsName : "cores";
   const floods = Object.values(subject.floods);
-  const rounds = sliceCountOf(plan.extents.measured.seconds, subject.sliceSecondsMin);
+  // Without masks, a cluster has one number of threads, so nothing could alternate.
+  const rounds = processors === undefined ? 1 : sliceCountOf(plan.extents.measured, subject.sliceSecondsMin);
   const measureSlice = async (cluster: SweptCluster, { count, mask }: Slice): Promise<MeasuredSlice[]> => {
     using _moved = mask && processors && moveTo(cluster, mask, spare, processors);
     const observable = { ...cluster, ...(mask && { mask: { cores: count, isShared: spare.length === 0 } }) };

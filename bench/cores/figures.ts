@@ -117,6 +117,7 @@ function picturesOf({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: "commands/s" },
     marks: [{ kind: "line", dots: true, points: ofValidator }],
   };
+  // The part `threads`, which gives a cluster's ceiling, keeps its checkpoints.
   const skipped = settings.checkpoints === "skipped" ? "; no checkpoints" : "";
   const loadsOf = (metric: string): string[] => [
     ...(x.title === threadsName
@@ -127,7 +128,9 @@ function picturesOf({ setup, settings, summary }: RunFile): Picture[] {
       ? [`The ${poolSeries} only checks signatures; ${aloneSeries} do the same, and show what the machine allows.`]
       : []),
     ...(ofMetric(summary, metric).some(({ series }) => series.endsWith("batching"))
-      ? [`${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores${skipped}`]
+      ? [
+          `${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores${metric === "rate" ? skipped : ""}`,
+        ]
       : []),
   ];
   const panels = ofValidator.length > 0 ? [rates, speedUp] : [speedUp];

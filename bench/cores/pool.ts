@@ -33,13 +33,13 @@ function poolWarmUpSecondsOf({ flags }: PoolPlan): number {
 
 export function estimatedPoolSeconds(plan: PoolPlan): number {
   const seconds = poolSecondsOf(plan);
-  const warmUps = sliceCountOf(seconds, sliceSecondsMin) * (startSeconds + poolWarmUpSecondsOf(plan));
+  const warmUps = sliceCountOf({ seconds }, sliceSecondsMin) * (startSeconds + poolWarmUpSecondsOf(plan));
   return plan.runs * plan.counts.length * 2 * (seconds + warmUps);
 }
 
 export function measurePool(plan: PoolPlan, session: Session): Promise<void> {
   const { engine, signal } = session;
-  const rounds = sliceCountOf(poolSecondsOf(plan), sliceSecondsMin);
+  const rounds = sliceCountOf({ seconds: poolSecondsOf(plan) }, sliceSecondsMin);
   const seconds = poolSecondsOf(plan) / rounds;
   const warmUpSeconds = poolWarmUpSecondsOf(plan);
   return inTurns([{ name: poolSeries }], plan.runs, session, async (_, run) => {

@@ -4,6 +4,7 @@
  */
 import type { CoresFigure } from "../harness/cores-part.ts";
 import type { Observation, Usage } from "../harness/journal.ts";
+import type { Extent } from "../harness/keep-open.ts";
 import { at } from "../harness/workloads.ts";
 
 /** `mask` is undefined where processors cannot be chosen. */
@@ -12,9 +13,9 @@ export type Slice = { readonly count: number; readonly mask: readonly number[] |
 /** A flood of one validator needs a tenth of this to fill its pipeline and to drain it. */
 export const sliceSecondsMin = 1.5;
 
-/** Into how many slices a measurement is cut. One that ends after a number of commands stays whole. */
-export function sliceCountOf(seconds: number | undefined, secondsMin: number): number {
-  return Math.max(1, Math.floor((seconds ?? 0) / secondsMin));
+/** An even number of slices, so that each order occurs equally often. A measurement stays whole if it is short, or limits its commands. */
+export function sliceCountOf({ count, seconds = 0 }: Extent, secondsMin: number): number {
+  return count === undefined ? Math.max(1, 2 * Math.floor(seconds / secondsMin / 2)) : 1;
 }
 
 /**

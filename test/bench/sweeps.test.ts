@@ -142,7 +142,7 @@ test("slices cancel a slow processor and a steady change of the machine's speed"
     [4, 80],
     [7, 100],
   ]);
-  const slices = slicesOf([1, 2], sliceCountOf(6, 1.5), [...speeds.keys()]);
+  const slices = slicesOf([1, 2], sliceCountOf({ seconds: 6 }, 1.5), [...speeds.keys()]);
   const figures = slices.map(({ count, mask = [] }, i) => ({
     series: String(count),
     unit: "1/s",
@@ -151,7 +151,11 @@ test("slices cancel a slow processor and a steady change of the machine's speed"
   const [one, two] = mergedFigures(figures).map(({ value }) => value);
   t.is(two, 2 * (one ?? 0));
   t.deepEqual(slicesOf([1], 2, [4, 7]), Array(2).fill({ count: 1, mask: [4] }), "the other may feed the validator");
-  t.is(sliceCountOf(undefined, 1.5), 1);
+  const extents = [{ seconds: 1 }, { seconds: 5 }, { seconds: 10 }, { count: 50 }, { count: 50, seconds: 10 }];
+  t.deepEqual(
+    extents.map((extent) => sliceCountOf(extent, 1.5)),
+    [1, 2, 6, 1, 1],
+  );
 });
 
 test("a speed-up above the ideal gets a warning", (t) => {
