@@ -24,16 +24,16 @@ export function durationText(seconds: number): string {
 }
 
 /** Nodes and generator for each core, if they have to share. */
-function crowding(nodes: number): number {
+function slowdownOf(nodes: number): number {
   return Math.max(1, (nodes + 1) / availableParallelism());
 }
 
 function rateOf({ nodes, workload }: Size): number {
-  return (workload.keys > 16 ? 2200 : 8000) / crowding(nodes);
+  return (workload.keys > 16 ? 2200 : 8000) / slowdownOf(nodes);
 }
 
 export function startSecondsOf({ nodes, workload }: Size): number {
-  return crowding(nodes) * (2 + (workload.file === undefined ? workload.accounts / 20_000 : 0));
+  return slowdownOf(nodes) * (2 + (workload.file === undefined ? workload.accounts / 20_000 : 0));
 }
 
 export function floodSecondsOf(size: Size, floods: readonly Flood[]): number {

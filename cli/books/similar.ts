@@ -52,7 +52,7 @@ export function openSimilarFinder(search: Search): SimilarFinder {
       `legs = :legs AND ending = '${derived}'`,
       "legs = :legs",
     ]
-      // A reversed posting is in effect again if its reversal was reversed, but must not crowd out the others.
+      // A reversed posting is in effect again if its reversal was reversed, but must not displace the others.
       .flatMap((match) => [`reversed = 0 AND ${match}`, `reversed = 1 AND ${match}`])
       .map(
         (match) => `SELECT * FROM (SELECT ref, memo FROM other WHERE day = :day AND ${match} LIMIT ${candidatesMax})`,

@@ -2,7 +2,7 @@
  * The names that a deal's calls, limits and queries may use as `@name`.
  *
  * Rule  a deal keeps the meaning under which it was opened: in version 0.4 a card's name was its party, and since then members come first
- * Rule  unless the opening states the meaning, a caller is told of each name that has two
+ * Rule  unless the opening states the meaning, a caller gets a report of each name that has two
  */
 import { positions } from "../../deals/items.ts";
 import { decodeContract } from "../../deals/private-machine.ts";
