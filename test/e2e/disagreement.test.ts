@@ -22,6 +22,7 @@ const source = `export function create(snapshot) {
   };
 }`;
 const all = [0, 1, 2, 3];
+const differs = /state at index \d+ differs/;
 
 test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd machines are corrected", async (t) => {
   t.timeout(600_000);
@@ -62,8 +63,8 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
   // To the other three, this node is a liar.
   const odd = cluster.processes[3];
   await ledger.send("say 2");
-  t.is(await odd?.exited, 1);
-  await untilLogged(cluster, 3, /state at index \d+ differs/);
+  t.is(await eventually("the end of node 3", async () => odd?.child.exitCode ?? undefined), 1);
+  await untilLogged(cluster, 3, differs);
   await start(3, "000");
   await cluster.agreement();
   await untilAll(undefined);
@@ -72,7 +73,8 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
 
   // With four different results, no machine is right. A node may outlast the quorum that it needs to learn that.
   ledger.send("say 3").catch(() => undefined);
-  await Promise.race(cluster.processes.map((node) => node?.exited));
+  // Node 3 may be the only one that learns it. Since it has differed before, it then leaves, and its process stays up.
+  await eventually("a node that stops", async () => cluster.processes.find((node) => differs.test(node?.output ?? "")));
   for (const node of all) await cluster.end(node, "SIGKILL");
   // A slow node stops before its own report. With a fifth result, any three reports contradict this module.
   const fixed = saved(dir, "fixed.mjs", source.replaceAll("process.env.MACHINE[position]", '"000x"[position]'));
