@@ -19,6 +19,8 @@ import type { Checked, LogIndex } from "../../wire/types.ts";
 export type CheckpointFiles = {
   /** Writes the state at a checkpoint, and drops an earlier one that was not agreed on. */
   readonly begin: (index: number) => Sink;
+  /** True from `begin` until the newest checkpoint has its hash, or has failed. */
+  readonly isHashing: () => boolean;
   /**
    * To be called when validators agree on the newest checkpoint: the next start begins with it. With the signed commands in which they
    * report it, other nodes can get it as a snapshot.
@@ -36,6 +38,8 @@ export function createCheckpointFiles(
   warn: (text: string) => void,
 ): CheckpointFiles {
   let newest: CheckpointWriter | undefined;
+  /** The last writer that has ended, with or without a hash. */
+  let ended: CheckpointWriter | undefined;
   let manifest: Uint8Array | undefined;
   let keeping: Promise<void> | undefined;
   removeUnfinished(path);
@@ -54,14 +58,23 @@ export function createCheckpointFiles(
               manifest = encodeManifest({ ...placeOf(head), format: snapshotFormat, ...content });
               const root = rootOf(sha256, manifest);
               // Outside of the promise, an actor's error ends the node.
-              setImmediate(() => newest === writer && hashed(index, root, content.hash));
+              setImmediate(() => {
+                if (newest !== writer) return;
+                ended = writer;
+                hashed(index, root, content.hash);
+              });
             },
-            (error) => newest === writer && warn(`the state at index ${index} is not compared: ${because(error)}`),
+            (error) => {
+              if (newest !== writer) return;
+              ended = writer;
+              warn(`the state at index ${index} is not compared: ${because(error)}`);
+            },
           );
           return undefined;
         },
       };
     },
+    isHashing: () => newest !== undefined && newest !== ended,
     keep: (index, certificate) => {
       const writer = newest;
       newest = undefined;

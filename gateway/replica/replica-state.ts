@@ -52,9 +52,9 @@ export type ReplicaState = {
    * Throws if the state then differs from the one that validators agree on.
    */
   readonly apply: (segment: Segment, until: number) => (Uint8Array | undefined)[];
-  /** True while `apply` cannot go on, since the next entry needs another version of the application. */
-  readonly isLoading: () => boolean;
-  /** To be called when no more entries wait: checkpoints are encoded then. */
+  /** True while `apply` cannot go on: the next entry needs another version of the application, or a volume's checkpoint has no hash yet. */
+  readonly isPaused: () => boolean;
+  /** To be called when no more entries wait, and in a pause: checkpoints are encoded then. */
   readonly idle: () => void;
   /** Hash of the state in hex, as `juno status` shows it for nodes. */
   readonly stateHash: () => Promise<{ readonly index: LogIndex; readonly hash: string }>;
@@ -146,12 +146,14 @@ export function openReplicaState(options: Options): ReplicaState {
     loader: options.application === undefined ? undefined : createVersionLoader(options.application, warn),
     hash: undefined,
   };
+  // Validators may take checkpoints more often. If their next report came first, the volume would not keep this one, and could not be pruned.
+  const awaitsHash = (): boolean => options.volume !== undefined && files.isHashing();
   return {
     genesis,
     machine,
     past,
     fault: () => faultOf(state, loading),
-    isLoading: () => loading.hash !== undefined && !isLoaded(loading.hash),
+    isPaused: () => awaitsHash() || (loading.hash !== undefined && !isLoaded(loading.hash)),
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
     apply: (segment, until) => {
@@ -159,7 +161,7 @@ export function openReplicaState(options: Options): ReplicaState {
       const found: (Uint8Array | undefined)[] = [];
       for (let index = segment.first; index <= lastOf(segment); index++) {
         const row = index - segment.first;
-        if (mustLoad(loading, segment, row)) break;
+        if (awaitsHash() || mustLoad(loading, segment, row)) break;
         const payload = payloadAt(segment.entries, row);
         const mustPause = (): boolean => performance.now() >= until;
         const sender = { signers: machine.signersOf(segment.entries.clients[row] ?? 0), now: machine.now() };

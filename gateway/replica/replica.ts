@@ -121,8 +121,8 @@ class Outdated extends Diverged {}
 const pieceEntriesMax = 16;
 /** A volume's replica pauses after each slice of work, so that the main one goes first. */
 const volumePauseMs = 1;
-/** How often the replica looks whether the next version of the application is loaded. */
-const loadingMs = 50;
+/** How often the replica looks whether its state is still paused. */
+const pausedMs = 50;
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
 export function openReplica(options: ReplicaOptions): Replica {
@@ -213,7 +213,7 @@ function wake(own: Own): void {
   if (own.isWorking) return;
   own.isWorking = true;
   const usualMs = own.options.volume === undefined ? 0 : volumePauseMs;
-  const pauseMs = own.state.isLoading() ? loadingMs : usualMs;
+  const pauseMs = own.state.isPaused() ? pausedMs : usualMs;
   if (pauseMs === 0) setImmediate(work, own, performance.now());
   else setTimeout(() => work(own, performance.now()), pauseMs);
 }
@@ -228,8 +228,8 @@ function work(own: Own, wokenAt: number): void {
     const until = now + Math.max(now - wokenAt, applyMs);
     const lastUsedMs = usedMs() + applyMsMax;
     do applyNext(own, Math.min(until, performance.now() + applyMs));
-    while (own.waiting.length > 0 && !own.state.isLoading() && performance.now() < until && usedMs() < lastUsedMs);
-    if (own.waiting.length === 0 && own.follower !== undefined) own.state.idle();
+    while (own.waiting.length > 0 && !own.state.isPaused() && performance.now() < until && usedMs() < lastUsedMs);
+    if (own.state.isPaused() || (own.waiting.length === 0 && own.follower !== undefined)) own.state.idle();
   } catch (error) {
     fail(own, error);
     return;

@@ -106,6 +106,8 @@ test("a new gateway answers for the state at once, and for old entries only when
   t.is((await events.next()).value?.index, sent.index);
   t.is((await ask("/v1/accounts/a")).balance, `${adjustments + 1}%1`);
 
+  // The first receipt asks the node for the changes of the members, and is refused if that takes seconds.
+  await eventually("a receipt", async () => (await ask(`/v1/entries/${first}/receipt`)).status === 200 || undefined);
   for (const index of [first, sent.index])
     t.like(accepted(checkReceipt(await ledger.genesis(), await ledger.receipt(index))), {
       index,
@@ -178,8 +180,16 @@ test("a new gateway answers for the state at once, and for old entries only when
 
   // With `keepEntries`, old entries go although their volume also has entries that must stay.
   const end = checkpointEntries + 2 * snapshot;
-  await client.flood(Array(end - last).fill("AdjustAccount a 1%1"), { batched: true });
-  await eventually("the last snapshot", async () => snapshotsIn(join(dir, "node0/data")).find((index) => index >= end));
+  // The volume needs the node's report of the first of these checkpoints. A node that is ahead of its disk would skip it.
+  for (const [from, to] of [
+    [last, checkpointEntries],
+    [checkpointEntries, end],
+  ] as const) {
+    await client.flood(Array(to - from).fill("AdjustAccount a 1%1"), { batched: true });
+    await eventually(`the snapshot at ${to}`, async () =>
+      snapshotsIn(join(dir, "node0/data")).find((index) => index >= to),
+    );
+  }
   const keepEntries = 30_000;
   const pruning = await startConfigured(
     writeConfig(join(dir, "pruning"), join(dir, "client1/config.toml"), `keepEntries = ${keepEntries}`),
