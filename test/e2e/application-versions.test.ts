@@ -95,7 +95,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   const changed = Number(/in force from #([\d,]+)/.exec(await upgrade(0, second))?.[1]?.replaceAll(",", ""));
   isUpgraded = true;
   await load;
-  t.is(await doomed.exited, null);
+  t.is(await eventually("the end of node 0", async () => doomed.child.signalCode ?? undefined), "SIGKILL");
   cluster.start(0, settings);
   await cluster.agreement();
 
@@ -110,6 +110,10 @@ test.serial("versions change under load and kill -9; restarts, new members, back
       .sort(),
   );
 
+  // The verb waits for a node that stalls for longer than its first survey.
+  const stalled = cluster.processes[3]?.child;
+  stalled?.kill("SIGSTOP");
+  setTimeout(() => stalled?.kill("SIGCONT"), 4000);
   t.regex(await upgrade(2, third), /node3 lacks the file/);
   await upgrade(0, third, "--force");
   for (const waiting of [url, httpOf(cluster, 3)])
