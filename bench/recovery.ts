@@ -132,9 +132,15 @@ export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loo
     faults.use(stall(cluster, leader, by));
     return performance.now();
   };
+  // Finding the leader can take seconds on a busy machine. The load lasts `secondsAfter` from the actual fault.
+  const dueAt = performance.now() + secondsBefore * 1000;
+  let injectedAt: number | undefined;
+  const extraSeconds = (): number => Math.max(0, (injectedAt ?? performance.now()) - dueAt) / 1000;
   const [killedAt, loop] = await Promise.all([
-    inject(),
-    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, drainSeconds, signal }),
+    inject().finally(() => {
+      injectedAt = performance.now();
+    }),
+    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, extraSeconds, drainSeconds, signal }),
   ]);
   return { loop, killedMs: killedAt - loop.startedAt };
 }

@@ -45,6 +45,8 @@ export type OpenLoopOptions = {
   /** Commands a second. */
   readonly rate: number;
   readonly seconds: number;
+  /** Further seconds, which may grow while the loop runs. */
+  readonly extraSeconds?: () => number;
   /** Time to wait for answers after the last command. */
   readonly drainSeconds: number;
   readonly signal: AbortSignal;
@@ -54,7 +56,7 @@ export type OpenLoopOptions = {
 /** Runs the loop to its end; rejects if the signal aborts. Unanswered commands stay under way. */
 export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoopOptions): Promise<OpenLoop> {
   const { rate, seconds, drainSeconds, signal } = options;
-  const total = Math.round(rate * seconds);
+  let total = Math.round(rate * seconds);
   const answers: Answer[] = [];
   const open = new Set<number>();
   const lateMs: number[] = [];
@@ -74,7 +76,9 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
 
   /** Sends all commands that are due now, each in its own message, with the keys in turn. */
   function sendDue(): void {
-    const until = Math.min(total, dueCount(rate, elapsed()));
+    const due = dueCount(rate, elapsed());
+    total = Math.round(rate * (seconds + (options.extraSeconds?.() ?? 0)));
+    const until = Math.min(total, due);
     while (sent < until) {
       const number = sent++;
       open.add(number);

@@ -1,7 +1,7 @@
 import test from "ava";
 import { isSaturated, tallyOf } from "../../bench/harness/generator.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
-import { dueAt, dueCount, type OpenLoop } from "../../bench/harness/open-loop.ts";
+import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/harness/open-loop.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
 import fc from "../properties.ts";
 
@@ -144,4 +144,12 @@ test("bins count every answer once, and show the silence", (t) => {
   const silent = rows.filter(({ x }) => Number(x) >= 50 && Number(x) < 1000);
   t.true(silent.length === 19 && silent.every(({ value }) => value === 0));
   t.is(rows.find(({ x }) => x === 500)?.unit, "commands/s");
+});
+
+test("a loop also sends in the extra time that it gets while it runs", async (t) => {
+  const before = performance.now();
+  const extraSeconds = () => Math.min(performance.now() - before, 15) / 1000;
+  const options = { rate: 1000, seconds: 0.005, extraSeconds, drainSeconds: 60, signal: new AbortController().signal };
+  const loop = await runOpenLoop({ send: async () => undefined }, options);
+  t.deepEqual([loop.sent, loop.answers.length], [20, 20]);
 });
