@@ -53,9 +53,11 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
 
   const { index } = await ledger.send("say 1");
   await untilAll("results");
-  t.true(((await cluster.status(0))?.disagreement?.index ?? 0) >= index);
+  t.true(((await eventually("a status", () => cluster.status(0))).disagreement?.index ?? 0) >= index);
+  // Node 3 ends before node 2 is corrected, since three reports would differ from its own.
+  await cluster.end(3, "SIGTERM");
   // Node 2 must report first. Otherwise its old report and node 3's next mistake could count as two that differ.
-  await Promise.all([start(2, "000"), cluster.end(3, "SIGTERM")]);
+  await start(2, "000");
   await untilLogged(cluster, 0, /their results differ.*validators agree again/s);
   await start(3, "001");
   await untilAll(undefined);

@@ -171,7 +171,13 @@ test.serial(
     await post(site, "2016-02-01");
     t.true(await hasAll(site));
     const savedChanges = (data: string): string[] => globSync(join(data, "history/*/changes.json"));
-    await eventually("the saved change", async () => savedChanges(at(site, "gateway/data"))[0]);
+    // The file may still end with the cluster's first change.
+    const { configurationIndex } = await eventually("a status", () => site.cluster.status(0));
+    await eventually("the saved change", async () =>
+      savedChanges(at(site, "gateway/data")).find(
+        (file) => JSON.parse(readFileSync(file, "utf8")).index === configurationIndex,
+      ),
+    );
     await stopGateway(site);
     await site.cluster.end(0, "SIGTERM");
     await recover(site, at(site, "gateway"));
