@@ -52,7 +52,9 @@ export type ReplicaState = {
    * Throws if the state then differs from the one that validators agree on.
    */
   readonly apply: (segment: Segment, until: number) => (Uint8Array | undefined)[];
-  /** True while `apply` cannot go on: the next entry needs another version of the application, or a volume's checkpoint has no hash yet. */
+  /** True while a volume waits for the hash of its checkpoint. */
+  readonly awaitsHash: () => boolean;
+  /** True while `apply` cannot go on: it awaits a hash, or the next entry needs another version of the application. */
   readonly isPaused: () => boolean;
   /** To be called when no more entries wait, and in a pause: checkpoints are encoded then. */
   readonly idle: () => void;
@@ -153,6 +155,7 @@ export function openReplicaState(options: Options): ReplicaState {
     machine,
     past,
     fault: () => faultOf(state, loading),
+    awaitsHash,
     isPaused: () => awaitsHash() || (loading.hash !== undefined && !isLoaded(loading.hash)),
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,

@@ -246,9 +246,11 @@ async function fill(keeper: Keeper, volume: Volume, gap: Span): Promise<void> {
     const { applied, failure } = filler.progress();
     if (failure !== undefined) throw new Error(`${folder}: ${failure}`);
     const now = performance.now();
+    const awaitsHash = filler.state.awaitsHash();
     if (results.last > before.last) delivery.advancedAt = now;
-    // No node is asked while the volume's stored entries are replayed.
-    else if (applied < results.last) delivery.advancedAt += now - before.at;
+    // The nodes are not to blame while the volume replays its stored entries, or hashes a large state.
+    else if (applied < results.last || awaitsHash) delivery.advancedAt += now - before.at;
+    if (awaitsHash) seenAt += now - before.at;
     before = { last: results.last, at: now };
     if (performance.now() < seenAt + stalledMs) continue;
     if (applied === seen) break;
