@@ -50,7 +50,7 @@ export async function applicationUpgrade(this: Context, flags: UpgradeFlags, pat
   const { file, copies } = added.value;
   const hash = bytesToHex(file.hash);
   for (const copy of copies) stderr.write(`added ${copy}\n`);
-  await runChange(this, flags, async (opened) => {
+  await runChange(this, { ...flags, needsAllNodes: !flags.force }, async (opened) => {
     const present = await presentVersion(opened, flags.timeout);
     if (!present.ok && !flags.force) return present;
     if (present.ok && present.value === hash) stderr.write("this version is in force already\n");

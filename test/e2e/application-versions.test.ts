@@ -110,7 +110,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
       .sort(),
   );
 
-  // The verb waits for a node that stalls for longer than its first survey.
+  // The verb waits for a node that stalls for longer than other verbs wait.
   const stalled = cluster.processes[3]?.child;
   stalled?.kill("SIGSTOP");
   setTimeout(() => stalled?.kill("SIGCONT"), 4000);

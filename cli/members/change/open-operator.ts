@@ -32,6 +32,9 @@ import { type Kind, membersOf } from "./steps.ts";
 
 export type OperatorFlags = { readonly dir: string; readonly signer?: string };
 
+/** A verb that fails unless every node answers waits longer for a busy one. */
+export type Needs = { readonly needsAllNodes?: boolean };
+
 /** The folders of this machine, and the admin's key that `--signer` names. */
 export type Keyring = MemberFolders & { readonly outside?: OutsideKey };
 
@@ -52,13 +55,14 @@ export type Opened = {
 };
 
 const surveyMs = 3000;
+const allNodesMs = 10_000;
 /** A folder may have many clients. */
 const signersMax = 8;
 
 /** Calls `act` with the answers of the nodes, and closes the connections in any case. Returns a reason if nobody can be asked. */
 export async function withOperator<T>(
   context: Context,
-  flags: OperatorFlags & Pick<Keyring, "outside"> & { readonly timeout?: number },
+  flags: OperatorFlags & Needs & Pick<Keyring, "outside"> & { readonly timeout?: number },
   act: (opened: Opened) => Promise<T>,
 ): Promise<Checked<T>> {
   const { dir, timeout = 0 } = flags;
@@ -82,7 +86,7 @@ export async function withOperator<T>(
       signWith(signer.key, Buffer.from("juno/signer-check"));
       const operator = connectAs(folders.value, known, signer, addresses, tls.value);
       try {
-        const survey = await operator.survey(surveyMs);
+        const survey = await operator.survey(flags.needsAllNodes ? allNodesMs : surveyMs);
         const connectReader = (trust?: number): Promise<JunoClient> =>
           connectWith(
             {

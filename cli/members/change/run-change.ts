@@ -17,7 +17,7 @@ import { type OutputForm, renderItems } from "../../print-data.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
 import { confirmChange } from "./confirm-change.ts";
 import { describeChange, listOf, showIndex } from "./describe.ts";
-import { approversIn, type Opened, type OperatorFlags, withOperator } from "./open-operator.ts";
+import { approversIn, type Needs, type Opened, type OperatorFlags, withOperator } from "./open-operator.ts";
 import { risksOf, unusableAddresses } from "./risks.ts";
 import { changeOf, checkSteps } from "./steps.ts";
 import { confirmVersion } from "./try-version.ts";
@@ -36,7 +36,7 @@ export type ChangeFlags = OperatorFlags & {
  */
 export async function runChange(
   context: Context,
-  flags: ChangeFlags,
+  flags: ChangeFlags & Needs,
   build: (opened: Opened) => Checked<readonly Step[]> | Promise<Checked<readonly Step[]>>,
 ): Promise<InForce | undefined> {
   const done = await withOperator(context, flags, async (opened) => {

@@ -1,7 +1,6 @@
 /** Asks the nodes about versions of their application, before and after a change. Hashes are SHA-256 in hex. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Survey } from "../../../client/operator.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { commandLine } from "../../../config/juno-command.ts";
 import { trialAnswers, versionQuestion } from "../../../wire/application-version.ts";
@@ -38,10 +37,9 @@ export async function versionInForce(opened: Opened, atLeast: number, seconds: n
 /** Lets one node after the other try the version, so that the others go on meanwhile. If it returns false, it has reported why. */
 export async function passesTrial(context: Context, flags: Flags, opened: Opened, hash: string): Promise<boolean> {
   const { validators, standbys, joining } = opened.survey.inForce.configuration;
-  const { nodes } = await patientSurvey(opened, flags);
   let hasRisk = false;
   for (const { id, name } of [...standbys, ...validators]) {
-    const isUp = nodes.get(id)?.reached === true;
+    const isUp = opened.survey.nodes.get(id)?.reached === true;
     const answer = isUp ? await askForTrial(opened, id, hash, flags.timeout) : undefined;
     const risk = isUp ? riskOf(answer, flags.timeout) : "does not answer: start it";
     context.process.stderr.write(`${visible(`${name} ${risk ?? "has the file, and can continue with it"}`)}\n`);
@@ -58,12 +56,6 @@ export async function passesTrial(context: Context, flags: Flags, opened: Opened
     fail(context, exitCodes.usage, "Nothing has changed. To make this change anyway, add --force");
   else context.process.stderr.write(unchecked);
   return !hasRisk || flags.force;
-}
-
-/** The first survey is short, and may miss a busy node. The second does not wait for a node that refuses connections. */
-async function patientSurvey({ survey, operator }: Opened, { timeout, force }: Flags): Promise<Survey> {
-  if (force || survey.nodes.values().every(({ reached }) => reached)) return survey;
-  return operator.survey(timeout > 0 ? timeout * 1000 : Number.POSITIVE_INFINITY);
 }
 
 async function askForTrial(opened: Opened, node: number, hash: string, seconds: number): Promise<string | undefined> {
