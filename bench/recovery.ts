@@ -133,14 +133,20 @@ export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loo
     return performance.now();
   };
   // Finding the leader can take seconds on a busy machine. The load lasts `secondsAfter` from the actual fault.
-  const dueAt = performance.now() + secondsBefore * 1000;
-  let injectedAt: number | undefined;
-  const extraSeconds = (): number => Math.max(0, (injectedAt ?? performance.now()) - dueAt) / 1000;
+  let faultAt: number | undefined;
+  const lastsUntil = (): number => (faultAt ?? performance.now()) + secondsAfter * 1000;
+  const injectOrFail = async (): Promise<number> => {
+    try {
+      faultAt = await inject();
+      return faultAt;
+    } finally {
+      // After a failure, the loop must end too.
+      faultAt ??= 0;
+    }
+  };
   const [killedAt, loop] = await Promise.all([
-    inject().finally(() => {
-      injectedAt = performance.now();
-    }),
-    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, extraSeconds, drainSeconds, signal }),
+    injectOrFail(),
+    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, lastsUntil, drainSeconds, signal }),
   ]);
   return { loop, killedMs: killedAt - loop.startedAt };
 }

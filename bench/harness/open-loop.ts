@@ -45,8 +45,8 @@ export type OpenLoopOptions = {
   /** Commands a second. */
   readonly rate: number;
   readonly seconds: number;
-  /** Further seconds, which may grow while the loop runs. */
-  readonly extraSeconds?: () => number;
+  /** The loop also lasts until this time of `performance.now`, which may grow while it runs. */
+  readonly lastsUntil?: () => number;
   /** Time to wait for answers after the last command. */
   readonly drainSeconds: number;
   readonly signal: AbortSignal;
@@ -77,7 +77,8 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
   /** Sends all commands that are due now, each in its own message, with the keys in turn. */
   function sendDue(): void {
     const due = dueCount(rate, elapsed());
-    total = Math.round(rate * (seconds + (options.extraSeconds?.() ?? 0)));
+    const leastMs = (options.lastsUntil?.() ?? startedAt) - startedAt;
+    total = Math.max(total, Math.round((rate * leastMs) / 1000));
     const until = Math.min(total, due);
     while (sent < until) {
       const number = sent++;

@@ -146,10 +146,16 @@ test("bins count every answer once, and show the silence", (t) => {
   t.is(rows.find(({ x }) => x === 500)?.unit, "commands/s");
 });
 
-test("a loop also sends in the extra time that it gets while it runs", async (t) => {
-  const before = performance.now();
-  const extraSeconds = () => Math.min(performance.now() - before, 15) / 1000;
-  const options = { rate: 1000, seconds: 0.005, extraSeconds, drainSeconds: 60, signal: new AbortController().signal };
-  const loop = await runOpenLoop({ send: async () => undefined }, options);
-  t.deepEqual([loop.sent, loop.answers.length], [20, 20]);
+test("a loop lasts until an end that moves while it runs", async (t) => {
+  let firstAt: number | undefined;
+  let end = 0;
+  const lastsUntil = () => {
+    firstAt ??= performance.now();
+    end = Math.min(performance.now() + 5, firstAt + 50);
+    return end;
+  };
+  const options = { rate: 1000, seconds: 0.001, lastsUntil, drainSeconds: 60, signal: new AbortController().signal };
+  const { sent, answers, startedAt } = await runOpenLoop({ send: async () => undefined }, options);
+  t.true(sent >= 50);
+  t.deepEqual([sent, answers.length], [Math.round(end - startedAt), sent]);
 });

@@ -236,12 +236,10 @@ test("recovery, as a process", async (t) => {
     bins.every(([x], i) => i === 0 || Number(x) === Number(bins[i - 1]?.[0]) + 50),
     "no bin is missing",
   );
-  const seconds = Number(settings.secondsBefore) + Number(settings.secondsAfter);
-  isNear(
-    t,
-    bins.reduce((sum, [, value]) => sum + value / 20, 0),
-    50 * seconds,
-  );
+  // The load lasts `secondsAfter` from the kill. It began within the first bin, which has room for 2.5 commands.
+  const most = 50 * (-Number(bins[0]?.[0]) / 1000 + Number(settings.secondsAfter));
+  const answered = bins.reduce((sum, [, value]) => sum + value / 20, 0);
+  t.true(answered >= Math.floor(most - 2.5) && answered <= Math.ceil(most), `${answered} of at most ${most}`);
 });
 
 test.serial("micro", async (t) => {
