@@ -55,7 +55,7 @@ export async function changeSign(this: Context, flags: OperatorFlags, file: stri
 }
 
 export async function changeSubmit(this: Context, flags: ChangeFlags, file: string): Promise<void> {
-  await withChange(this, flags, file, async (opened, change) => {
+  await withChange(this, { ...flags, mustPassTrial: !flags.force }, file, async (opened, change) => {
     const { configuration } = opened.survey.inForce;
     const steps = change.steps.flatMap(({ step }): Step[] => (step === undefined ? [] : [step]));
     const next = checkSteps(checksFor(opened.folders.clusterId), configuration, steps);
@@ -70,7 +70,7 @@ export async function changeSubmit(this: Context, flags: ChangeFlags, file: stri
 /** Reads the file before any node is asked. */
 async function withChange(
   context: Context,
-  flags: OperatorFlags,
+  flags: OperatorFlags & { readonly mustPassTrial?: boolean },
   file: string,
   act: (opened: Opened, change: Change) => Promise<void>,
 ): Promise<void> {
@@ -80,7 +80,8 @@ async function withChange(
     fail(context, exitCodes.usage, change.reason);
     return;
   }
-  const done = await withOperator(context, flags, async (opened) => {
+  const needsAllNodes = flags.mustPassTrial === true && versionOf(change.value) !== undefined;
+  const done = await withOperator(context, { ...flags, needsAllNodes }, async (opened) => {
     const { index } = opened.survey.inForce.configuration;
     const { base } = change.value;
     if (base === index) return act(opened, change.value);

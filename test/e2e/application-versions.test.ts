@@ -113,7 +113,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   // The verb waits for a node that stalls for longer than other verbs wait.
   const stalled = cluster.processes[3]?.child;
   stalled?.kill("SIGSTOP");
-  setTimeout(() => stalled?.kill("SIGCONT"), 4000);
+  setTimeout(() => stalled?.kill("SIGCONT"), 6000);
   t.regex(await upgrade(2, third), /node3 lacks the file/);
   await upgrade(0, third, "--force");
   for (const waiting of [url, httpOf(cluster, 3)])

@@ -41,7 +41,7 @@ export async function passesTrial(context: Context, flags: Flags, opened: Opened
   for (const { id, name } of [...standbys, ...validators]) {
     const isUp = opened.survey.nodes.get(id)?.reached === true;
     const answer = isUp ? await askForTrial(opened, id, hash, flags.timeout) : undefined;
-    const risk = isUp ? riskOf(answer, flags.timeout) : "does not answer: start it";
+    const risk = isUp ? riskOf(answer, flags.timeout) : "does not answer: start or restart it";
     context.process.stderr.write(`${visible(`${name} ${risk ?? "has the file, and can continue with it"}`)}\n`);
     hasRisk ||= risk !== undefined;
     // A `create` that never returns must not hang a second node.
