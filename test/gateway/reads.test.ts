@@ -17,7 +17,7 @@ import { encodeSigned, open } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
-import type { Body, Digest, LogIndex, NodeId } from "../../wire/types.ts";
+import type { Body, Digest, NodeId } from "../../wire/types.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
@@ -178,12 +178,13 @@ test.serial("one lying node of four changes no answer: the state is that of the 
   const replica = await startReplica({ ...config.value, nodes }, { data: folder }, (_, text) => warnings.push(text));
   if (!replica.ok) return t.fail(replica.reason);
   try {
-    const agreed = await cluster.agreement();
-    await eventually("the same log", async () => replica.value.progress().applied >= agreed.commitIndex || undefined);
-    t.deepEqual(await replica.value.state.stateHash(), {
-      index: agreed.commitIndex as LogIndex,
-      hash: agreed.stateHash,
+    // A validator's report may follow the agreement.
+    const [own, agreed] = await eventually("the same log", async () => {
+      const status = await cluster.agreement();
+      const state = await replica.value.state.stateHash();
+      return state.index === status.commitIndex ? ([state.hash, status.stateHash] as const) : undefined;
     });
+    t.is(own, agreed);
     // One node may deliver the whole log before f+1 have said how long it is.
     await eventually("readiness", async () => replica.value.progress().isReady || undefined);
     // Honest nodes may deliver the whole log before the liar's first answer is checked. The replica goes on asking each node in turn.
@@ -194,6 +195,23 @@ test.serial("one lying node of four changes no answer: the state is that of the 
     await liar.close();
   }
   return undefined;
+});
+
+test.serial("a page from the end of a growing log ends with the entry that it calls the last", async (t) => {
+  let isWriting = true;
+  const write = async (): Promise<void> => {
+    for (let i = 0; i < 100; i++) await ledger.send("AdjustAccount Acct1 1%1");
+  };
+  const check = async (): Promise<void> => {
+    while (isWriting) {
+      const { entries, last, next } = (await read("/v1/entries?from=-1")).json;
+      t.deepEqual([entries.map((entry: { index: number }) => entry.index), next], [[last], last + 1]);
+    }
+  };
+  const writing = Promise.all([write(), write()]).finally(() => {
+    isWriting = false;
+  });
+  await Promise.all([writing, check(), check()]);
 });
 
 /** A validator that answers requests for the log with entries of its own, and says that it has a billion of them. */

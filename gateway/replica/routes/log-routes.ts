@@ -209,6 +209,8 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
     return behind(replica.progress());
   const start = startOf(replica, from, call.query);
   if (typeof start !== "number") return start;
+  // A page from the end counts from the present end, and must name that one: by `last`, readers judge whether it is recent enough.
+  const upTo = from < 0 ? replica.results.last : Number.POSITIVE_INFINITY;
   const refusal = await beyondTheEnd(parts, start, call.signal);
   if (refusal !== undefined) return refusal;
   const filter = filterOf(parts, call);
@@ -217,10 +219,10 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   const read = async (): Promise<Page & { readonly timedUpTo: number }> => ({
     timedUpTo: results.timedUpTo,
     ...(await (from < 0 && filter.hidesReports
-      ? readNewest(parts, filter, call)
-      : readPage(parts, start, filter, call))),
+      ? readNewest(parts, upTo, filter, call)
+      : readPage(parts, { start, upTo }, filter, call))),
   });
-  const { last } = results;
+  const last = Math.min(results.last, upTo);
   let found = await read();
   if (filter.isTimed && found.next > found.timedUpTo && found.timedUpTo < last && !endOf(results, filter).isFinal) {
     // Without this wait, a page would lack the commands of the last second.
@@ -234,7 +236,7 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   // Entries may have been pruned while the page was read.
   if (next < replica.results.first) return gone(replica.results.first);
   return withList(
-    json({ last: results.last, next, ...(results.firstTimed !== undefined && { timedUpTo }) }),
+    json({ last: Math.min(results.last, upTo), next, ...(results.firstTimed !== undefined && { timedUpTo }) }),
     "entries",
     page,
     String,
@@ -246,10 +248,11 @@ type Page = { readonly page: readonly string[]; readonly next: number };
 /** The last `-from` entries that pass the filter, however many reports lie between them. */
 async function readNewest(
   { replica: { results, progress }, entries }: Parts,
+  upTo: number,
   filter: Filter,
   { query, signal }: Call<Values<typeof paging>>,
 ): Promise<Page> {
-  const next = endOf(results, filter).index + 1;
+  const next = Math.min(endOf(results, filter).index, upTo) + 1;
   const wanted = Math.min(-query.from, query.limit);
   const page: string[] = [];
   for (
@@ -274,7 +277,7 @@ async function readNewest(
 
 async function readPage(
   { replica, entries }: Parts,
-  start: number,
+  { start, upTo }: { readonly start: number; readonly upTo: number },
   filter: Filter,
   { query, signal }: Call<Values<typeof paging>>,
 ): Promise<Page> {
@@ -282,7 +285,8 @@ async function readPage(
   let [next, bytes] = [start, 0];
   while (!signal.aborted && next >= replica.results.first) {
     const end = endOf(replica.results, filter);
-    const chunk = chunkFrom(replica, next, filter, end.index);
+    const to = Math.min(end.index, upTo);
+    const chunk = chunkFrom(replica, next, filter, to);
     if (chunk instanceof Missing) {
       // The next page gets the refusal.
       if (page.length > 0) break;
@@ -290,12 +294,12 @@ async function readPage(
     }
     // After `until`, no entry up to the end of the log passes.
     if (chunk === undefined)
-      return { page, next: Math.max(next, (end.isFinal ? replica.results.last : end.index) + 1) };
-    for (const entry of await entries.write(chunk, next, filter, end.index)) {
+      return { page, next: Math.max(next, (end.isFinal ? Math.min(replica.results.last, upTo) : to) + 1) };
+    for (const entry of await entries.write(chunk, next, filter, to)) {
       bytes += entry.json.length;
       if (page.push(entry.json) === query.limit || bytes > pageBytesMax) return { page, next: entry.index + 1 };
     }
-    next = Math.min(lastIndexOf(chunk), end.index) + 1;
+    next = Math.min(lastIndexOf(chunk), to) + 1;
     // With a filter, many chunks may have no matching entry.
     await nextTurn();
   }
