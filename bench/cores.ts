@@ -4,7 +4,7 @@
  * the number of verifying threads varies instead.
  */
 
-import { availableParallelism } from "node:os";
+import { availableProcessors } from "../config/available-processors.ts";
 import { layouts } from "../config/layouts.ts";
 import { clusterInFlight, equalWorkSettings } from "./cores/equal-work.ts";
 import {
@@ -61,7 +61,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const usable = usableProcessors();
   const processors = usable.ok ? usable.value : undefined;
   // This follows a container's quota, while the mask lists all processors of its host.
-  const cores = availableParallelism();
+  const cores = availableProcessors();
   const fixedThreads = usable.ok ? undefined : session.settings.get("verifier.threads")?.map(Number);
   const counts = flags.cores ?? fixedThreads ?? coreCounts(cores - (cores > sharedProcessorsMax ? 1 : 0));
   const tooMany = flags.cores?.find((count) => count > cores);
@@ -255,7 +255,7 @@ function validatorEntrants(plan: Plan, session: Session): Entrant[] {
       variant: { label: "", nodes: 1, set: equalWorkSettings([...session.set, `threads.layout=${layout}`]) },
       use: { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator },
       floods: { "": { batched: true, ...extents.measured } },
-      spare: processors.slice(Math.max(...counts), availableParallelism()),
+      spare: processors.slice(Math.max(...counts), availableProcessors()),
       hasThreadRows: layout === "spread" && threadsObstacle() === undefined,
       sliceSecondsMin,
     };
@@ -282,7 +282,7 @@ function clusterSubject({ flags, extents }: Plan, set: readonly string[], inFlig
 }
 
 function clusterEntrants(plan: Plan, session: Session): Entrant[] {
-  const fewestCores = plan.processors === undefined ? availableParallelism() : Math.min(...plan.counts);
+  const fewestCores = plan.processors === undefined ? availableProcessors() : Math.min(...plan.counts);
   const set = equalWorkSettings(session.set, { nodes: plan.flags.nodes, fewestCores });
   return entrantsOf(clusterSubject(plan, set, clusterInFlight), plan, session);
 }

@@ -1,5 +1,5 @@
 /** How many processors a node plans its threads for. */
-import { availableParallelism } from "node:os";
+import { availableProcessors } from "./available-processors.ts";
 
 /** Each thread has its own code and heap: with this much for each processor, the threads of a flooded node fit. */
 const bytesPerProcessor = 128 * 1024 * 1024;
@@ -9,7 +9,7 @@ export const verifierThreadsMax = 4;
 
 /** Follows a container's limits of processor time and of memory. `bytesMax` is 0 without a limit. */
 export function usableProcessors(
-  processors: number = availableParallelism(),
+  processors: number = availableProcessors(),
   bytesMax: number = process.constrainedMemory(),
 ): number {
   return bytesMax === 0 ? processors : Math.max(1, Math.min(processors, Math.floor(bytesMax / bytesPerProcessor)));

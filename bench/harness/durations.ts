@@ -1,5 +1,5 @@
 /** Rough durations of benchmarks, from the costs on the slow machine of docs/performance.md. Only the opening message uses them. */
-import { availableParallelism } from "node:os";
+import { availableProcessors } from "../../config/available-processors.ts";
 import type { Flood } from "./generator.ts";
 import { warmUpCommands, warmUpSecondsMax } from "./measure-flood.ts";
 import { type WarmUp, warmUpSecondsMin } from "./warm-up.ts";
@@ -25,7 +25,7 @@ export function durationText(seconds: number): string {
 
 /** Nodes and generator for each core, if they have to share. */
 function slowdownOf(nodes: number): number {
-  return Math.max(1, (nodes + 1) / availableParallelism());
+  return Math.max(1, (nodes + 1) / availableProcessors());
 }
 
 function rateOf({ nodes, workload }: Size): number {

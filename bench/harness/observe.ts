@@ -1,5 +1,6 @@
 /** Measures a load together with the use of each resource that could limit it. */
-import { availableParallelism, cpus } from "node:os";
+import { cpus } from "node:os";
+import { availableProcessors } from "../../config/available-processors.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import { isSaturated, type Offer } from "./generator.ts";
 import type { Journal, Usage } from "./journal.ts";
@@ -40,7 +41,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const sequential = threads.filter((thread) => !thread.name.startsWith("verif"));
   const sentBytes = Math.max(...spans.map((span) => span.sentBytes));
   // Under a quota or a mask, the machine's other cores are idle but of no use.
-  const { cores, isShared } = cluster.mask ?? { cores: availableParallelism(), isShared: true };
+  const { cores, isShared } = cluster.mask ?? { cores: availableProcessors(), isShared: true };
   const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? figures.busy : 0) + relays;
   const usage: Usage = {
     cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),

@@ -2,8 +2,9 @@
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { availableParallelism, cpus, loadavg, release, totalmem, type } from "node:os";
+import { cpus, loadavg, release, totalmem, type } from "node:os";
 import { join } from "node:path";
+import { availableProcessors } from "../../config/available-processors.ts";
 import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { isCheckout, ownRoot, packageRoot } from "./installation.ts";
@@ -44,7 +45,7 @@ export type Setup = Hardware & {
 export function readHardware(): Hardware {
   return {
     cpu: processor(),
-    cores: availableParallelism(),
+    cores: availableProcessors(),
     memoryGiB: Math.round(totalmem() / 2 ** 30),
     governor: governor(),
     system: `${type()} ${release()}`,
@@ -55,7 +56,7 @@ export function readHardware(): Hardware {
 
 /** Reads the setup of this machine and checkout, now. */
 export function readSetup(engine: EngineName, seed: number): Setup {
-  const cores = availableParallelism();
+  const cores = availableProcessors();
   return {
     ...readHardware(),
     juno: junoVersion(),

@@ -1,6 +1,6 @@
 /** Results of benchmarks: series, files, comparisons. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { compareSummaries } from "../../bench/compare.ts";
@@ -9,6 +9,7 @@ import { placement, readSetup, setupLine } from "../../bench/harness/setup.ts";
 import { renderTable, shown } from "../../bench/report/result-table.ts";
 import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
+import { availableProcessors } from "../../config/available-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { sampleRows, sampleRun } from "./sample-run.ts";
 
@@ -72,7 +73,7 @@ test("columns are aligned", (t) => {
 test("the setup has machine, versions and commit", (t) => {
   const setup = readSetup("sodium", 7);
   t.is(setup.node, process.version);
-  t.is(setup.cores, availableParallelism());
+  t.is(setup.cores, availableProcessors());
   t.is(setup.seed, 7);
   t.regex(setup.commit, /^([0-9a-f]{10,}|unknown)$/);
   t.regex(setup.juno, /^\d+\.\d+\.\d+$/);
