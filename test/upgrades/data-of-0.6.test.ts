@@ -1,0 +1,71 @@
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import test from "ava";
+import { loadForReplay } from "../../config/files/application-file.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { eventually } from "../e2e/cluster-processes.ts";
+import { settled } from "../kept-history/site.ts";
+import { junoIn } from "./programs.ts";
+import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";
+
+const patient = ["--timeout", "120"];
+
+test.serial(
+  "an application that 0.6 upgraded replays to the same hashes, continues, and is upgraded again",
+  async (t) => {
+    const dir = folder(t, "0.6/application");
+    const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
+    const versions = globSync(join(dir, "application*.mjs"));
+    t.is(versions.length, 3);
+    accepted(await loadForReplay(versions));
+    await checkHashes(t, dir);
+    await juno("audit", join(dir, "backup.sqlite"));
+    t.regex(await juno("verify", join(dir, "receipt.json")), /cas rice 0 white/);
+
+    await resume(t, dir, JSON.parse(read(dir, "pages.json")));
+    // Only the second version stores values in capitals.
+    t.regex(
+      await juno("send", "set milk fresh", "get tea", "get count", "get rice", "get milk", ...patient),
+      /grün 🫖.*"99".*WHITE.*FRESH/s,
+    );
+    await juno("application", "upgrade", join(dir, "application.mjs"), ...patient);
+    t.regex(await juno("send", "set milk sour", "get rice", "get milk", ...patient), /WHITE.*sour/s);
+  },
+);
+
+test.serial(
+  "a gateway serves the volumes that 0.6 wrote, and fills their gap from that version's archives",
+  async (t) => {
+    const dir = folder(t, "0.6/history");
+    const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
+    await checkHashes(t, dir);
+    t.regex(await juno("verify", join(dir, "receipt.json"), "--strict"), /INV-2/);
+
+    const url = await resume(t, dir, JSON.parse(read(dir, "pages.json")));
+    const ask = (path: string) => settled(`${url}/v1/${path}`);
+    t.like(await ask("books/trade/posting?ref=INV-2"), { status: 200, index: 7 });
+    t.like(await ask("entries?from=1838"), { status: 410, first: 2601 });
+
+    const imported = await runJunoHere([
+      "gateway",
+      "import",
+      join(dir, "node0"),
+      "--config",
+      join(dir, "gateway/config.toml"),
+    ]);
+    t.like(imported, { code: 0 });
+    await eventually(
+      "a statement",
+      async () => (await ask("books/trade/statement?account=Bank")).status === 200 || undefined,
+    );
+    const statement = (...args: string[]) =>
+      juno("books", "statement", "trade", "Bank", "-o", "csv", ...args, ...patient);
+    t.is(
+      withoutIndex(await statement("--to", "2026-03-31")),
+      withoutIndex(read(dir, "statement.csv")).replace(/^,,Closing/m, "2026-03-31,,Closing"),
+    );
+    await juno("books", "post", "trade", "INV-6", "Bank=600000", "Sales=-600000", "--day", "2026-06-10", ...patient);
+    t.regex(await statement(), /INV-3.*INV-4.*INV-5.*INV-6.*Closing balance.*,654321\.00$/ms);
+  },
+);
