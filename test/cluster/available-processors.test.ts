@@ -1,18 +1,19 @@
 import test from "ava";
 import { availableProcessors } from "../../config/available-processors.ts";
 
-const v1 = (root) =>
+const v1 = (root: string) =>
   `35 27 0:31 ${root} /sys/fs/cgroup/cpuset ro - cgroup cgroup rw,cpuset\n` +
   `36 27 0:32 ${root} /sys/fs/cgroup/cpu,cpuacct ro,nosuid master:9 - cgroup cgroup rw,cpu,cpuacct\n`;
-const v2 = (root, folder = "/sys/fs/cgroup") => `40 27 0:40 ${root} ${folder} rw shared:4 - cgroup2 cgroup2 rw\n`;
-const cfs = (group, quota) => ({
+const v2 = (root: string, folder = "/sys/fs/cgroup") =>
+  `40 27 0:40 ${root} ${folder} rw shared:4 - cgroup2 cgroup2 rw\n`;
+const cfs = (group: string, quota: number) => ({
   [`/sys/fs/cgroup/cpu,cpuacct${group}/cpu.cfs_quota_us`]: `${quota}\n`,
   [`/sys/fs/cgroup/cpu,cpuacct${group}/cpu.cfs_period_us`]: "100000\n",
 });
-const max = (group, quota) => ({ [`/sys/fs/cgroup${group}/cpu.max`]: `${quota} 100000\n` });
+const max = (group: string, quota: number | string) => ({ [`/sys/fs/cgroup${group}/cpu.max`]: `${quota} 100000\n` });
 
-function processorsWith(groups, mounts, files) {
-  const all = { "/proc/self/cgroup": `${groups}\n`, "/proc/self/mountinfo": mounts, ...files };
+function processorsWith(groups: string, mounts: string, files: object) {
+  const all: Record<string, string> = { "/proc/self/cgroup": `${groups}\n`, "/proc/self/mountinfo": mounts, ...files };
   return availableProcessors(16, (path) => all[path] ?? "");
 }
 
