@@ -6,6 +6,7 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
+import { commitText } from "./harness/setup.ts";
 import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";
@@ -124,8 +125,8 @@ export function renderComparison(before: RunFile, after: RunFile): string {
   const missing = before.summary.length + after.summary.length - 2 * compared.length;
   if (missing > 0) warnings.push(`Warning: ${missing} figures are in only one of the runs`);
   return [
-    `before  ${before.setup.startedAt}, commit ${before.setup.commit}`,
-    `after   ${after.setup.startedAt}, commit ${after.setup.commit}`,
+    `before  ${before.setup.startedAt}, ${commitText(before.setup)}`,
+    `after   ${after.setup.startedAt}, ${commitText(after.setup)}`,
     "",
     ...renderTable([["", "before", "after", "after / before", "spreads", ""], ...lines]),
     ...warnings,

@@ -183,7 +183,12 @@ function entrantOf(
       for (const [i, via] of vias.entries()) {
         const target = overHttp === undefined ? cluster : { ...cluster, generators: [at(overHttp.generators, i)] };
         const observed = (offer: Steady) =>
-          observe(target, offer, labelled(variant.label, titles[via]), session.journal);
+          observe(
+            { ...target, gatewayUs: overHttp?.cpuUs },
+            offer,
+            labelled(variant.label, titles[via]),
+            session.journal,
+          );
         await measureWay(
           { via, target, gatewayUs: overHttp?.cpuUs, measure: observed },
           { ...sizes, run, tried: at(tried, i) },

@@ -23,7 +23,16 @@ import { latencyBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
-import { barPanel, type Panel, type Picture, picture, pointsOf, titleOf, whiskersLine } from "./report/charts.ts";
+import {
+  barPanel,
+  headingOf,
+  type Panel,
+  type Picture,
+  picture,
+  pointsOf,
+  titleOf,
+  whiskersLine,
+} from "./report/charts.ts";
 import type { RunFile } from "./report/run-file.ts";
 import { captionOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
 import { labelled, type Summary } from "./report/series.ts";
@@ -146,11 +155,7 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
     nodes === "swept"
       ? at(pictures({ ...first, summary, samples: [] }), 0)
       : picture("plot", first.setup, "", panels, 2);
-  const details = runs.flatMap(({ setup, settings }) => [
-    ...(settings.workload ? [workloadTitle(settings)] : []),
-    setup.placed,
-    setupLine(setup),
-  ]);
+  const details = runs.flatMap((run) => [...loadLinesOf(run), run.setup.placed, setupLine(run.setup)]);
   return {
     name: "plot",
     spec: {
@@ -163,6 +168,14 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
       ]),
     },
   };
+}
+
+/** The load as the run's own picture describes it. */
+function loadLinesOf(run: RunFile): string[] {
+  const [own] = reportOf(run).pictures(run);
+  const others = [run.setup.placed, whiskersLine, setupLine(run.setup)];
+  const lines = own === undefined ? [] : headingOf(own).details.filter((line) => !others.includes(line));
+  return lines.length === 0 && run.settings.workload ? [workloadTitle(run.settings)] : lines;
 }
 
 /** Lines over a number that was varied; otherwise bars. */

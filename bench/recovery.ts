@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import { startSecondsOf, warmUpSecondsOf } from "./harness/durations.ts";
 import { type Fault, faultNames } from "./harness/flags.ts";
+import { machineAt, watchOtherPrograms } from "./harness/machine.ts";
 import { type Answer, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { inTurns } from "./harness/take-turns.ts";
@@ -11,7 +12,7 @@ import { type WarmUp, warmUp } from "./harness/warm-up.ts";
 import { at, demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import type { Row } from "./report/series.ts";
+import type { Row, Spread, Summary } from "./report/series.ts";
 import { labelled, ofMetric, spreadOf } from "./report/series.ts";
 
 export type RecoveryFlags = CommonFlags & {
@@ -31,6 +32,9 @@ const drainSeconds = 20;
 const secondsAfterSlowing = 12;
 /** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
 const slowCycle = { pausedMs: 270, runningMs: 30 };
+/** A status costs the follower little, and a replacement takes seconds. */
+const askFollowerMs = 100;
+const replacedMetric = "time until the leader was replaced";
 const warmUpFloods = [{ batched: false, open: 256 }];
 const shortWarmUp = { count: 500 };
 
@@ -49,7 +53,7 @@ export type Recovery = {
   readonly silenceMs: number;
   /** Commands that were due before the kill and answered after it. */
   readonly caught: number;
-  /** The longest latency of any command. */
+  /** The longest latency of a command that was answered after the kill. */
   readonly longestMs: number;
 };
 
@@ -85,9 +89,10 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     settings,
     runs * faults.length * (startSecondsOf(size) + warmUpSecondsOf(size, warmUpFloods, extent) + seconds),
   );
+  const notes: string[] = [];
   const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
   await inTurns(variants, runs, session, async ({ name, fault }, run) => {
-    const { loop, killedMs } = await endLeader(
+    const { loop, killedMs, replacedMs } = await endLeader(
       { ...flags, ...times, name, extent, by: fault === "kill" ? "SIGKILL" : fault },
       session,
     );
@@ -103,9 +108,12 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     row("longest silence", "ms", recovery.silenceMs);
     row(`commands caught by the ${event}`, "commands", recovery.caught);
     row("longest wait of a command", "ms", recovery.longestMs);
+    if (replacedMs !== undefined) row(replacedMetric, "ms", replacedMs);
+    else if (fault === "slow")
+      notes.push(`in run ${run}, the slow leader was not replaced while the load lasted, so the run has no such time.`);
     session.say(`${labelled(`run ${run} of ${runs}`, name)}: gap ${Math.round(recovery.gapMs)} ms`);
   });
-  return { settings, rows, samples, errors: [], notes: [] };
+  return { settings, rows, samples, errors: [], notes };
 }
 
 type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
@@ -117,19 +125,34 @@ type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
   readonly extent?: WarmUp;
 };
 
-/** Starts a cluster, and ends or stalls its leader under a steady load; `killedMs` counts from the start of the loop. */
-export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loop: OpenLoop; killedMs: number }> {
+type Ended = {
+  readonly loop: OpenLoop;
+  /** From the start of the loop. */
+  readonly killedMs: number;
+  /** From the fault until a slow leader was replaced, if it was. The gap does not show that, since a slow leader still commits. */
+  readonly replacedMs: number | undefined;
+};
+
+/** Starts a cluster, and ends or stalls its leader under a steady load. */
+export async function endLeader(end: LeaderEnd, session: Session): Promise<Ended> {
   const { nodes, rate, threads, secondsBefore, secondsAfter, by, name = "", extent = shortWarmUp } = end;
   await using cluster = await startLoadedCluster({ nodes, threads, name }, demoOf(1), session);
   const { driver, signal } = cluster;
+  const record = session.journal.clusters.at(-1);
   await warmUp(cluster, { name, floods: warmUpFloods, extent }, session);
   using faults = new DisposableStack();
+  let replacedAt: Promise<number | undefined> | undefined;
+  const loadEnd = new AbortController();
+  faults.defer(() => loadEnd.abort());
   const inject = async (): Promise<number> => {
-    await sleep(secondsBefore * 1000, undefined, { signal });
+    // After the fault, the leader's processor time cannot be read.
+    const otherPrograms = await otherProgramsDuring(cluster, secondsBefore);
+    if (record !== undefined) record.otherPrograms = otherPrograms;
     const leader = await cluster.leader();
     if (by === "SIGKILL" || by === "SIGTERM") return cluster.kill(leader, by);
     signal.throwIfAborted();
     faults.use(stall(cluster, leader, by));
+    if (by === "slow") replacedAt = untilReplaced(cluster, leader, loadEnd.signal);
     return performance.now();
   };
   // Finding the leader can take seconds on a busy machine. The load lasts `secondsAfter` from the actual fault.
@@ -148,7 +171,28 @@ export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loo
     injectOrFail(),
     runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, lastsUntil, drainSeconds, signal }),
   ]);
-  return { loop, killedMs: killedAt - loop.startedAt };
+  loadEnd.abort();
+  const replaced = await replacedAt;
+  return { loop, killedMs: killedAt - loop.startedAt, replacedMs: replaced && replaced - killedAt };
+}
+
+async function otherProgramsDuring({ cpuMs, signal }: BenchCluster, seconds: number): Promise<number> {
+  const nodesBeforeMs = await cpuMs();
+  const otherProgramsSince = watchOtherPrograms();
+  await sleep(seconds * 1000, undefined, { signal });
+  return otherProgramsSince((await cpuMs()) - nodesBeforeMs);
+}
+
+/** The time at which a follower first names another leader, on the clock of `performance.now`; undefined if the signal aborts before. */
+async function untilReplaced({ layout }: BenchCluster, old: number, signal: AbortSignal): Promise<number | undefined> {
+  const { status } = machineAt(layout.dir, signal);
+  const follower = at(layout.nodes, (old + 1) % layout.nodes.length).name;
+  while (!signal.aborted) {
+    const leader = (await status(follower).catch(() => undefined))?.leader ?? old;
+    if (leader !== old) return performance.now();
+    await sleep(askFollowerMs);
+  }
+  return undefined;
 }
 
 /** Suspends a node, entirely or for most of the time, until the result is disposed. */
@@ -180,6 +224,7 @@ export function recoveryOf(answers: readonly Answer[], killedMs: number): Recove
   const times = answers.map(({ answeredMs }) => answeredMs).sort((a, b) => a - b);
   const next = answers.filter(({ dueMs }) => dueMs > killedMs).map(({ answeredMs }) => answeredMs);
   if (next.length === 0) return undefined;
+  const afterKill = answers.filter(({ answeredMs }) => answeredMs > killedMs);
   let silenceMs = 0;
   for (const [i, time] of times.entries()) {
     if (time > killedMs) silenceMs = Math.max(silenceMs, time - (times[i - 1] ?? 0));
@@ -187,8 +232,8 @@ export function recoveryOf(answers: readonly Answer[], killedMs: number): Recove
   return {
     gapMs: least(next) - killedMs,
     silenceMs,
-    caught: answers.filter(({ dueMs, answeredMs }) => dueMs <= killedMs && answeredMs > killedMs).length,
-    longestMs: -least(answers.map(({ dueMs, answeredMs }) => dueMs - answeredMs)),
+    caught: afterKill.filter(({ dueMs }) => dueMs <= killedMs).length,
+    longestMs: -least(afterKill.map(({ dueMs, answeredMs }) => dueMs - answeredMs)),
   };
 }
 
@@ -246,6 +291,7 @@ function pictures(file: RunFile): Picture[] {
   const panels = ofMetric(summary, "longest wait of a command").map(({ series, median }): Panel => {
     const rows = latencies.filter((row) => row.series.startsWith(series));
     const fault = faultNames.find((name) => name === series) ?? "kill";
+    const replaced = ofMetric(summary, replacedMetric).find((figure) => figure.series === series);
     return {
       title: `${faultTitles[fault]}: longest wait ${Math.round(median).toLocaleString("en")} ms, as the median of the runs`,
       width: 760,
@@ -259,12 +305,24 @@ function pictures(file: RunFile): Picture[] {
           points: rows.map(({ run, x, value }) => ({ series: `run ${run}`, x: Number(x) / 1000, y: value })),
         },
         { kind: "guide", points: mark },
+        ...(replaced === undefined ? [] : replacementMarks(replaced, Number(settings.runs), { min, max })),
       ],
     };
   });
   const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes; the slowest command of every ${settings.binMs} ms`;
   return [
     picture("recovery", setup, ["How long do commands wait when the leader fails?", load, setup.placed], panels, 1),
+  ];
+}
+
+/** A dashed line over the span of all latencies, at the median of the runs in which the leader was replaced. */
+function replacementMarks(replaced: Summary, runs: number, span: Omit<Spread, "median">): Panel["marks"] {
+  const x = replaced.median / 1000;
+  const where = replaced.runs < runs ? `, in ${replaced.runs} of ${runs} runs` : "";
+  const series = `replaced after ${x.toFixed(1)} s${where}`;
+  return [
+    { kind: "guide", points: [span.min, span.max].map((y) => ({ series, x, y })) },
+    { kind: "label", align: "right", points: [{ series, x, y: span.min }] },
   ];
 }
 

@@ -8,6 +8,8 @@ export type ClusterRecord = {
   readonly timeoutScale: number;
   elections: number;
   handOvers: number;
+  /** As in an observation, for a cluster that has none. */
+  otherPrograms?: number;
 };
 
 /** How much of each resource a measurement has used, from 0 to 1. */
@@ -32,6 +34,8 @@ export type Observation = {
   readonly threadName: string;
   /** The part of this machine that neither the nodes nor the benchmark have used, and that was not idle. */
   readonly otherPrograms: number;
+  /** Without this, a gateway counts among the other programs: before version 0.7, and where its time cannot be read. */
+  readonly isGatewayDeducted?: boolean;
   /** A steady rate that was sustained has reached no limit. */
   readonly load: "flood" | "sustained" | "saturating";
   readonly leaderChanges: number;

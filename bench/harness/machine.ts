@@ -91,14 +91,38 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
 }
 
 function readingOf(status: NodeStatus): NodeReading {
-  const cores = cpus().map(({ times }) => times);
   const reported = Object.entries(status.threads ?? {}).map(([name, seconds]) => [name, 1000 * seconds]);
   const counted = threadsObstacle() === undefined ? namedThreadsMs(status.pid) : {};
   return {
     status,
     threadsMs: Object.keys(counted).length > 0 ? counted : Object.fromEntries(reported),
+    ...readCores(),
+  };
+}
+
+function readCores(): Pick<NodeReading, "coresBusyMs" | "coresIdleMs"> {
+  const cores = cpus().map(({ times }) => times);
+  return {
     coresBusyMs: cores.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0),
     coresIdleMs: cores.reduce((sum, { idle }) => sum + idle, 0),
+  };
+}
+
+/**
+ * Returns a function that gives the share of this machine that other programs have used since this call. It takes the processor time
+ * that the benchmark's nodes and gateway have used meanwhile.
+ */
+export function watchOtherPrograms(): (childrenMs: number) => number {
+  const before = readCores();
+  const cpuBefore = process.cpuUsage();
+  const startedAt = performance.now();
+  return (childrenMs) => {
+    const after = readCores();
+    const busyMs = after.coresBusyMs - before.coresBusyMs;
+    const busy = busyMs / Math.max(1, busyMs + after.coresIdleMs - before.coresIdleMs);
+    const { user, system } = process.cpuUsage(cpuBefore);
+    const ownMs = (user + system) / 1000 + childrenMs;
+    return Math.max(0, busy - ownMs / (cpus().length * (performance.now() - startedAt)));
   };
 }
 

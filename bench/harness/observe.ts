@@ -1,10 +1,9 @@
 /** Measures a load together with the use of each resource that could limit it. */
-import { cpus } from "node:os";
 import { availableProcessors } from "../../config/available-processors.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import { isSaturated, type Offer } from "./generator.ts";
 import type { Journal, Usage } from "./journal.ts";
-import type { NodeReading } from "./machine.ts";
+import { type NodeReading, watchOtherPrograms } from "./machine.ts";
 import { type FloodFigures, type Generated, measureFlood } from "./measure-flood.ts";
 import { at } from "./workloads.ts";
 
@@ -12,6 +11,8 @@ export type Observable = Generated &
   Pick<BenchCluster, "readings"> & {
     readonly isRemote?: boolean;
     readonly hasRelays?: boolean;
+    /** The processor time so far of the gateway that the load goes through; 0 where it cannot be read. */
+    readonly gatewayUs?: (() => number) | undefined;
     /** The rate of each node's link. */
     readonly mbit?: number | undefined;
     /** The cores that the nodes are confined to, and whether the generator uses them too. */
@@ -30,7 +31,8 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const before = await cluster.readings();
   const startedAt = performance.now();
   const helpersBeforeMs = helperThreadsMs();
-  const cpuBefore = process.cpuUsage();
+  const otherProgramsSince = watchOtherPrograms();
+  const gatewayBeforeUs = cluster.gatewayUs?.() ?? 0;
   const figures = await measureFlood(cluster, offer);
   // A flood's rate leaves out the pauses in which a generator signs ahead.
   const ms = "rate" in offer ? performance.now() - startedAt : (1000 * figures.commands) / figures.commandsPerSecond;
@@ -51,14 +53,14 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     relays,
     link: cluster.mbit === undefined ? 0 : (8 * sentBytes) / (1000 * cluster.mbit * ms),
   };
-  const { user, system } = process.cpuUsage(cpuBefore);
-  const ownMs = (user + system + figures.cpuUsPerCommand * figures.commands) / 1000;
-  const otherPrograms = at(spans, 0).machineBusy - ownMs / (cpus().length * (performance.now() - startedAt));
+  const gatewayUs = (cluster.gatewayUs?.() ?? 0) - gatewayBeforeUs;
+  const otherPrograms = otherProgramsSince((figures.cpuUsPerCommand * figures.commands + gatewayUs) / 1000);
   const steadyLoad = "rate" in offer && isSaturated(figures, offer.rate) ? "saturating" : "sustained";
   journal.observations.push({
     name,
     usage,
-    otherPrograms: cluster.isRemote ? 0 : Math.max(0, otherPrograms),
+    otherPrograms: cluster.isRemote ? 0 : otherPrograms,
+    ...(gatewayUs > 0 && { isGatewayDeducted: true }),
     threadName: at(threads, 0).name,
     load: "rate" in offer ? steadyLoad : "flood",
     leaderChanges: Math.max(...spans.map((span) => span.endedTerms)),

@@ -82,8 +82,11 @@ export function placement(cores: number): string {
 
 /** The setup in one line, for a picture's subtitle. */
 export function setupLine({ cpu, cores, node, engine, commit, dirty, juno }: Setup): string {
-  const mark = dirty ? " with changes" : "";
-  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}commit ${commit}${mark}`;
+  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}${commitText({ commit, dirty })}`;
+}
+
+export function commitText({ commit, dirty }: Pick<Setup, "commit" | "dirty">): string {
+  return `commit ${commit}${dirty ? " with changes" : ""}`;
 }
 
 /** Adds family and model on Linux: some virtual machines give several generations of processors the same name. */

@@ -13,7 +13,8 @@ export type Picture = {
 
 type Axis = {
   readonly title: string;
-  readonly scale?: "linear" | "log";
+  /** `even` puts the values at equal distances. */
+  readonly scale?: "linear" | "log" | "even";
   /** Only these values get a tick. */
   readonly values?: readonly number[];
   /** Start of the axis, instead of zero. */
@@ -49,6 +50,8 @@ type Mark =
   | { readonly kind: "line"; readonly points: readonly Point[]; readonly dots: boolean; readonly dashed?: boolean }
   /** A dashed line, for an ideal or an event. */
   | { readonly kind: "guide"; readonly points: readonly Point[] }
+  /** The name of each point's series, above the point. It starts or ends there. */
+  | { readonly kind: "label"; readonly points: readonly Point[]; readonly align: "left" | "right" }
   /** Horizontal bars, one for each series; dots on a logarithmic axis. */
   | { readonly kind: "bar"; readonly points: readonly Point[] };
 
@@ -100,9 +103,14 @@ function hasWhiskers({ marks }: Panel): boolean {
   return marks.some(({ points }) => points.some(({ min, max }) => min !== max));
 }
 
+/** The title and the lines below it, as `picture` wrote them. */
+export function headingOf({ spec }: Pick<Picture, "spec">): { text: string; details: string[] } {
+  return Object(spec.usermeta);
+}
+
 /** Adds lines after the first one of the subtitle, which names the load. */
 export function annotated({ name, spec }: Picture, lines: readonly string[], isIncomplete: boolean): Picture {
-  const { text, details }: { text: string; details: string[] } = Object(spec.usermeta);
+  const { text, details } = headingOf({ spec });
   const title = titleOf(isIncomplete ? `${text} (incomplete)` : text, details.toSpliced(1, 0, ...lines));
   return { name, spec: { ...spec, title } };
 }
@@ -163,6 +171,11 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
     ];
   }
   const at = { x: encode("x", x), y: encode("y", y) };
+  if (mark.kind === "label") {
+    const dx = mark.align === "left" ? 4 : -4;
+    const text = { type: "text", align: mark.align, baseline: "bottom", dx, dy: -3, fontSize: 10, color: "#555555" };
+    return [{ data, mark: text, encoding: { ...at, text: { field: "series" } } }];
+  }
   if (mark.kind === "guide") {
     const grey = { type: "line", strokeDash: [5, 4], color: "#777777", clip: true };
     return [{ data, mark: grey, encoding: { ...at, detail: { field: "series" } } }];
@@ -193,6 +206,7 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
 }
 
 function encode(field: string, { title, scale = "linear", values, min, max }: Axis): object {
+  if (scale === "even") return { field, type: "ordinal", axis: { title, format: ",.12~r", labelAngle: 0, grid: true } };
   const log = scale === "log";
   return {
     field,

@@ -86,8 +86,10 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
     warnings.push(
       `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
     );
-  // At a steady rate, the gateway would count as another program.
-  const others = Math.max(...[...floods.values()].flat().map(({ otherPrograms }) => otherPrograms));
+  const withoutGateway = observations.filter(
+    ({ name, isGatewayDeducted }) => isGatewayDeducted || !/(^|, )gateway( with keys)?$/.test(name),
+  );
+  const others = Math.max(...[...withoutGateway, ...clusters].map(({ otherPrograms = 0 }) => otherPrograms));
   if (others > otherProgramsMax)
     warnings.push(`Other programs used up to ${Math.round(100 * others)} % of the machine.`);
   const machines = setup.hosts?.filter(({ role }) => role.startsWith("node")) ?? [setup];

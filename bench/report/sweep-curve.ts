@@ -10,9 +10,12 @@ const titles: Readonly<Record<string, string>> = {
   batch: "commands in a client's batch",
   delay: "delay of each link, ms one way",
   down: "stopped followers",
+  payload: "payload of a command, bytes",
 };
 /** Values that span this factor get a logarithmic axis. */
 const logFactor = 32;
+/** A label such as 60,000 needs this share of an axis. */
+const labelShare = 0.13;
 
 /** Moves the swept number with the most values from the series to x; undefined if no number was swept. */
 export function sweepCurve({ settings, summary }: RunFile): Curve | undefined {
@@ -34,7 +37,15 @@ export function sweepCurve({ settings, summary }: RunFile): Curve | undefined {
     series: labelled(...figure.series.split(", ").filter((part) => part !== partOf(figure.series, name))),
   }));
   const values = [...new Set(moved.map(({ x }) => x))].sort((a, b) => a - b);
+  return { x: { title: titles[name] ?? name, values, scale: scaleOf(values) }, summary: moved };
+}
+
+/** A scale on which each of these ascending values has room for its label. */
+function scaleOf(values: readonly number[]): "linear" | "log" | "even" {
   const least = Math.min(...values);
-  const scale = least > 0 && Math.max(...values) >= logFactor * least ? "log" : "linear";
-  return { x: { title: titles[name] ?? name, values, scale }, summary: moved };
+  const isWide = least > 0 && Math.max(...values) >= logFactor * least;
+  const places = isWide ? values.map(Math.log) : values;
+  const gaps = places.slice(1).map((place, i) => place - (places[i] ?? 0));
+  if (Math.min(...gaps) < labelShare * (Math.max(...places) - Math.min(...places))) return "even";
+  return isWide ? "log" : "linear";
 }

@@ -10,7 +10,7 @@ import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
-import type { Setup } from "../harness/setup.ts";
+import { commitText, type Setup } from "../harness/setup.ts";
 import { at, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { originalThroughput } from "./original-juno.ts";
@@ -129,7 +129,7 @@ function remarks(file: RunFile, named: RunFile | undefined): string {
 }
 
 function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
-  return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`;
+  return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, ${commitText({ commit, dirty })}.`;
 }
 
 function notesOn({ benchmark, settings, errors }: RunFile, named?: RunFile): string[] {

@@ -85,8 +85,8 @@ test.serial("a run that cannot measure fails at once", async (t) => {
 test.serial("a frozen leader is replaced, and the latency over time shows the wait", async (t) => {
   const { rows, samples, conditions } = await measured(t, "recovery --quick --rate 20 --warm-up 0 --fault freeze");
   t.true(conditions?.clusters.every(({ elections, handOvers }) => elections + handOvers > 0));
-  t.is(
-    Math.max(...rowsOf(samples, "latency").map(({ value }) => value)),
-    oneOf(rows, "longest wait of a command", "freeze"),
-  );
+  // Only answers after the fault count. A sample gives the time at which its command was due to within 50 ms.
+  const longestAfter = (ms: number) =>
+    Math.max(...rowsOf(samples, "latency").map(({ x, value }) => (Number(x) + value > ms ? value : 0)));
+  t.true([longestAfter(0), longestAfter(-50)].includes(oneOf(rows, "longest wait of a command", "freeze")));
 });

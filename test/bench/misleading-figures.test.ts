@@ -1,0 +1,95 @@
+/** Warnings, marks and labels without which a reader would misread a run. */
+import { join } from "node:path";
+import test from "ava";
+import { readRun, renderComparison } from "../../bench/compare.ts";
+import { floodBenchmark } from "../../bench/flood.ts";
+import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { at } from "../../bench/harness/workloads.ts";
+import { jointPicture } from "../../bench/plot.ts";
+import { recoveryBenchmark, recoveryOf } from "../../bench/recovery.ts";
+import { headingOf } from "../../bench/report/charts.ts";
+import { renderSvg } from "../../bench/report/draw-picture.ts";
+import { warningsOf } from "../../bench/report/findings.ts";
+import { sweepCurve } from "../../bench/report/sweep-curve.ts";
+import { publishedFolder } from "../../bench/report/write-pages.ts";
+import { sampleRun } from "./sample-run.ts";
+
+const published = (name: string) => mustHave(readRun(join(publishedFolder, `${name}.json`)));
+
+test("other programs get a warning at steady rates and in a recovery, but the gateway is none of them", (t) => {
+  const warningsWith = (conditions: object) =>
+    warningsOf(sampleRun("latency", { conditions: { clusters: [], warmUps: [], observations: [], ...conditions } }));
+  const warning = ["Other programs used up to 79 % of the machine."];
+  const seen = { name: "library", load: "sustained", otherPrograms: 0.79 };
+  t.deepEqual(warningsWith({ observations: [seen] }), warning);
+  t.deepEqual(warningsWith({ observations: [{ ...seen, otherPrograms: 0.1 }] }), []);
+  t.deepEqual(warningsWith({ clusters: [{ name: "kill", otherPrograms: 0.79 }] }), warning);
+  for (const name of ["gateway", "nodes=4, gateway with keys"]) {
+    t.deepEqual(warningsWith({ observations: [{ ...seen, name }] }), []);
+    t.deepEqual(warningsWith({ observations: [{ ...seen, name, isGatewayDeducted: true }] }), warning);
+  }
+});
+
+test("a slow answer before the fault is not the longest wait", (t) => {
+  const answers = [
+    { dueMs: 0, answeredMs: 1122 },
+    { dueMs: 1900, answeredMs: 2400 },
+    { dueMs: 2100, answeredMs: 2400 },
+  ];
+  t.is(recoveryOf(answers, 2000)?.longestMs, 500);
+});
+
+test("the picture of a slow leader marks its replacement, and says if some runs had none", async (t) => {
+  const same = { series: "slow", xName: "", x: "", run: 1, unit: "ms" };
+  const rows = [
+    { ...same, metric: "longest wait of a command", value: 900 },
+    { ...same, metric: "time until the leader was replaced", value: 4200 },
+  ];
+  const samples = [-1000, 6000].map((x) => ({ ...same, series: "slow, run 1", metric: "latency", x, value: 2000 + x }));
+  const drawn = at(recoveryBenchmark.pictures(sampleRun("recovery", { rows, samples, settings: { runs: 2 } })), 0);
+  t.regex(await renderSvg(drawn.spec), />replaced after 4\.2 s, in 1 of 2 runs</);
+});
+
+test("each swept payload has a label, on an axis in bytes", async (t) => {
+  const runOf = (payload: number[]) => {
+    const same = { xName: "", x: "", run: 1, metric: "throughput", unit: "commands/s", value: 7 };
+    const rows = payload.map((bytes) => ({ ...same, series: `payload=${bytes}` }));
+    return sampleRun("flood", { rows, settings: { payload } });
+  };
+  const sweeps = [
+    [0, 1024, 60_000],
+    [1000, 1024, 60_000],
+    [100, 1024, 60_000],
+    [0, 20, 80],
+  ];
+  t.deepEqual(
+    sweeps.map((payload) => sweepCurve(runOf(payload))?.x.scale),
+    ["even", "even", "log", "linear"],
+  );
+  const svg = await renderSvg(at(floodBenchmark.pictures(runOf(at(sweeps, 0))), 0).spec);
+  for (const label of ["0", "1,024", "60,000", "payload of a command, bytes"])
+    t.true(svg.includes(`opacity="1">${label}<`), label);
+});
+
+test("a comparison says which run had changes", (t) => {
+  const run = published("flood");
+  const withChanges = (dirty: boolean) => ({ ...run, setup: { ...run.setup, dirty } });
+  t.regex(
+    renderComparison(withChanges(false), withChanges(true)),
+    /^before .* commit \w{10}\nafter .* commit \w{10} with changes\n/,
+  );
+});
+
+test("a picture of several runs names the load as that of one run does", (t) => {
+  for (const benchmark of [floodBenchmark, recoveryBenchmark]) {
+    const run = published(benchmark.name);
+    const [load = ""] = headingOf(at(benchmark.pictures(run), 0)).details;
+    t.regex(load, /nodes=4|4 nodes/);
+    t.true(
+      Object(jointPicture([run, run]).spec.title)
+        .subtitle.join(" ")
+        .includes(load),
+      load,
+    );
+  }
+});
