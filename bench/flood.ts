@@ -3,13 +3,14 @@
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { electionsIn, peakMemoryMiB, type Sample } from "./harness/watch-nodes.ts";
-import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { loadTitle, settingsOf } from "./harness/workloads.ts";
 import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric, type Row } from "./report/series.ts";
@@ -32,7 +33,11 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   const { every, runs = flags.quick ? 1 : 3 } = flags;
   const batched = flags.batched || flags.batch !== undefined;
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
-  const [workload, extents, variants] = [workloadOf(flags), extentsOf(flags), variantsOf(flags, session)];
+  const [workload, extents, variants] = [
+    sharedWorkloadOf(flags, session),
+    extentsOf(flags),
+    variantsOf(flags, session),
+  ];
   const entrants = variants.map((variant) => {
     const { label, open, batch } = variant;
     const row = (run: number, metric: string, unit: string, value: number) =>

@@ -18,6 +18,7 @@ import {
   type Steady,
 } from "./harness/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "./harness/hdr.ts";
+import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import {
   busyMetric,
   extentsOf,
@@ -32,7 +33,7 @@ import { observe } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
-import { at, loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { at, loadTitle, settingsOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import { shownWithSpread } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -103,7 +104,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     kneeRates: flags.quick ? 0 : kneeRates,
   };
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
-  const [workload, variants] = [workloadOf(flags), variantsOf(flags, session)];
+  const [workload, variants] = [sharedWorkloadOf(flags, session), variantsOf(flags, session)];
   const hasGateway = workload.file === undefined && flags.hosts === undefined && !flags.audit;
   const asked: readonly Via[] = flags.via ?? (hasGateway && variants.length === 1 ? viaNames : ["library"]);
   // A query has no idempotency key.

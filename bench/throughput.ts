@@ -1,13 +1,15 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
 
+import { scaledLimits } from "../client/client.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { equalFloods, floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
-import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { loadTitle, settingsOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -43,7 +45,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   ];
   const runs = flags.runs ?? base.runs;
   const rows = session.keptRows();
-  const [workload, extents] = [workloadOf(flags), extentsOf(flags)];
+  const [workload, extents] = [sharedWorkloadOf(flags, session), extentsOf(flags)];
   const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session));
   const entrants = variants.map((variant) => {
     const { label, nodes, down = 0, open, batch } = variant;
@@ -158,5 +160,7 @@ function hasOriginalLoad({ settings, setup, summary }: RunFile): boolean {
   const shared = ofMetric(summary, "throughput").filter(
     ({ series, x }) => series === seriesNames.single && originalThroughput.some((figure) => figure.x === x),
   );
-  return settings.workload === "demo" && settings.keys === 1 && isPlain && !setup.hosts && shared.length > 1;
+  // Several generators share the commands in flight of the one client.
+  const isOneClient = settings.keys === 1 || settings.inFlight === scaledLimits().requestsMax;
+  return settings.workload === "demo" && isOneClient && isPlain && !setup.hosts && shared.length > 1;
 }

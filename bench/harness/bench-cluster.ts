@@ -132,14 +132,21 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   return { ...cluster, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
 }
 
-type Connections = { readonly nodes: number; readonly clients: number; readonly hasRelays?: boolean };
+type Connections = {
+  readonly nodes: number;
+  readonly clients: number;
+  readonly hasRelays?: boolean;
+  readonly generators?: number | undefined;
+};
 
 /** Node.js itself has about so many files open. */
 const ownFiles = 32;
+/** And so many for the event loop of each further thread. */
+const threadFiles = 4;
 
 /** The files that the benchmark's process opens. Each client connects to each node, and a relay has both ends of a connection. */
-export function openFilesOf({ nodes, clients, hasRelays }: Connections): number {
-  return ownFiles + nodes * (clients + 2) + (hasRelays ? 2 * nodes * (clients + nodes) : 0);
+export function openFilesOf({ nodes, clients, hasRelays, generators = 0 }: Connections): number {
+  return ownFiles + threadFiles * generators + nodes * (clients + 2) + (hasRelays ? 2 * nodes * (clients + nodes) : 0);
 }
 
 export function requireOpenFiles(connections: Connections): void {

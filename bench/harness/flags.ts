@@ -88,7 +88,7 @@ export const workloadFlags: {
     placeholder: "file",
     optional: true,
   },
-  keys: countFlag("Clients that send, each with its own key (256; for the demo 1)", 1, 1000),
+  keys: countFlag("Clients that send, each with its own key (256; for the demo, one for each generator)", 1, 1000),
   accounts: countFlag("Accounts of std/money (100000)", 2, 10_000_000),
 };
 
@@ -250,12 +250,14 @@ export type SweepFlags = {
   readonly batch?: readonly number[];
   readonly delay?: readonly number[];
   readonly threads?: number;
+  readonly generators?: number;
   readonly hosts?: string;
   readonly audit?: boolean;
 };
 
 export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay", List>> & {
   readonly threads: typeof threadsFlag;
+  readonly generators: Parsed<number> & Optional;
   readonly hosts: Parsed<string> & Optional;
   readonly audit: Omit<Toggle, "default"> & Optional;
 } = {
@@ -264,6 +266,11 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
   payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
   delay: listFlag("Milliseconds by which relays delay every connection, one way (0)", 0, 1000),
   threads: threadsFlag,
+  generators: countFlag(
+    "Threads that send the load (one for every two processors, up to 8; for your own workload 1)",
+    1,
+    64,
+  ),
   hosts: {
     kind: "parsed",
     parse: textOf,

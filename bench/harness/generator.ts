@@ -1,4 +1,4 @@
-/** A load generator sends a driver's commands, as a flood or at a steady rate. Offers and tallies are plain data, so it may run on another host. */
+/** A load generator sends a driver's commands, as a flood or at a steady rate. Offers and tallies are plain data, so it may run on another thread or host. */
 
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -26,6 +26,8 @@ export type Tally = LoadFigures & {
   readonly unanswered: number;
   /** The part of a core that the busiest generator's thread has used, from 0 to 1. */
   readonly busy: number;
+  /** The cores that all generators have used together, if there are several. */
+  readonly busySum?: number;
   /** Those of one generator's `commands` that were queries of a mixed load. */
   readonly queries?: number;
 };
@@ -82,8 +84,11 @@ export function isSaturated({ commandsPerSecond, p99Ms, unanswered }: Omit<Tally
 }
 
 /** Whether the flood is sent by `floodAsPrompt`. */
-export function isPromptFlood({ name, keys }: Workload, { open, batch }: Pick<Flood, "open" | "batch">): boolean {
-  return name === "demo" && keys === 1 && (open ?? batch) === undefined;
+export function isPromptFlood(
+  { name, keys, isOneClient = false }: Workload,
+  { open, batch }: Pick<Flood, "open" | "batch">,
+): boolean {
+  return name === "demo" && (keys === 1 || isOneClient) && (open ?? batch) === undefined;
 }
 
 /** For the run file. */
@@ -110,6 +115,7 @@ export function mergeTallies(all: readonly Tally[], offer: Offer): Tally {
     late: mergeHistograms(all.map((one) => one.late)),
     unanswered: sum("unanswered"),
     busy: Math.max(...all.map((one) => (one.commands > 0 ? one.busy : 0))),
+    busySum: all.reduce((total, one) => total + (one.commands > 0 ? one.busy : 0), 0),
   };
 }
 
@@ -121,8 +127,9 @@ function flood(
   onProgress?: Progress,
 ): Promise<LoadFigures> {
   const { keys } = driver.workload;
-  if (isPromptFlood(driver.workload, offer)) return floodAsPrompt(driver, offer, signal, onProgress);
   const { open = Math.max(openMin, keys), batch = batchCommands, count = Infinity, seconds } = offer;
+  if (isPromptFlood(driver.workload, offer))
+    return floodAsPrompt(driver, { ...offer, count: partOf(count, share) }, signal, onProgress);
   const load = { open: partOf(open, share), perMessage: offer.batched ? batch : 1 };
   const extent = { count: partOf(count, { ...share, places: Math.min(share.places, open) }), seconds };
   return keepOpen(load, extent, (commands, key) => driver.send(key, commands), signal, onProgress);

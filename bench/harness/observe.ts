@@ -36,7 +36,10 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const figures = await measureFlood(cluster, offer);
   // A flood's rate leaves out the pauses in which a generator signs ahead.
   const ms = "rate" in offer ? performance.now() - startedAt : (1000 * figures.commands) / figures.commandsPerSecond;
-  const relays = cluster.hasRelays ? (helperThreadsMs() - helpersBeforeMs) / ms : 0;
+  const { busySum = figures.busy } = figures;
+  // Several generators have threads of this process too.
+  const generatorThreads = cluster.generators.length > 1 ? busySum : 0;
+  const relays = cluster.hasRelays ? Math.max(0, (helperThreadsMs() - helpersBeforeMs) / ms - generatorThreads) : 0;
   const after = await cluster.readings();
   const spans = after.map((reading, node) => spanBetween(at(before, node), reading));
   const threads = spans.flatMap((span) => span.threads).sort((a, b) => b.ms - a.ms);
@@ -44,7 +47,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const sentBytes = Math.max(...spans.map((span) => span.sentBytes));
   // Under a quota or a mask, the machine's other cores are idle but of no use.
   const { cores, isShared } = cluster.mask ?? { cores: availableProcessors(), isShared: true };
-  const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? figures.busy : 0) + relays;
+  const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? busySum : 0) + relays;
   const usage: Usage = {
     cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),
     generator: figures.busy,

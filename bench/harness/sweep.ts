@@ -6,9 +6,11 @@ import { faultyMax } from "../../wire/quorum.ts";
 import { delayLinks } from "../links/delay-links.ts";
 import type { Settings } from "../report/run-file.ts";
 import { labelled } from "../report/series.ts";
-import { type BenchCluster, type Host, startLoadedCluster } from "./bench-cluster.ts";
+import { type BenchCluster, type Host, startBenchCluster, startLoadedCluster } from "./bench-cluster.ts";
 import type { SweepFlags } from "./flags.ts";
 import { generatorOf, type LoadGenerator } from "./generator.ts";
+import { startGenerators } from "./generator-calls.ts";
+import { startGeneratorThreads } from "./local-generators.ts";
 import type { Generated, Target } from "./measure-flood.ts";
 import type { Observable } from "./observe.ts";
 import { loadWorkload } from "./own-workload.ts";
@@ -71,13 +73,13 @@ export function sweepSettings(flags: SweepFlags): Settings {
   };
 }
 
-/** It has a `driver` if its clients run in this process. */
+/** It has a `driver` if its clients run on this thread. */
 export type SweptCluster = BenchCluster & Generated & { readonly driver?: Driver };
 
 export type Use = Pick<SweepFlags, "threads" | "audit"> & {
   readonly workload: Workload;
   readonly gateway?: boolean;
-  /** Replaces the ordinary generator of a cluster on this machine. It adds the processes that it starts to `pids`. */
+  /** Replaces the ordinary generators of a cluster on this machine. It adds the processes that it starts to `pids`. */
   readonly feed?: (
     cluster: BenchCluster & Target,
     cleaning: AsyncDisposableStack,
@@ -153,12 +155,14 @@ async function startCluster(
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   const prepare = (layout: ClusterLayout): Promise<void> =>
     delayLinks(layout, { delayMs: delay, host: network?.address ?? "127.0.0.1" }, cleaning);
-  const here = cleaning.use(
-    await startLoadedCluster({ ...options, prepare, ...(network && { hosts: network.hosts }) }, workload, {
-      ...session,
-      set,
-    }),
-  );
+  const local = { ...options, prepare, ...(network && { hosts: network.hosts }) };
+  if (workload.generators !== undefined && use.feed === undefined) {
+    const { application, keys: clients } = workload;
+    const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));
+    const links = startGeneratorThreads(workload.generators, cluster.layout.dir, cleaning);
+    return { ...cluster, generators: await startGenerators(links, cluster, workload, session.random) };
+  }
+  const here = cleaning.use(await startLoadedCluster(local, workload, { ...session, set }));
   return { ...here, generators: [(await use.feed?.(here, cleaning, pids)) ?? generatorOf(here.driver, here.signal)] };
 }
 

@@ -134,12 +134,13 @@ export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, sess
 }
 
 function connectionsOf({ variant: { nodes, delay }, use }: Entrant): Parameters<typeof openFilesOf>[0] {
-  return { nodes, clients: use.workload.keys, hasRelays: Boolean(delay) };
+  return { nodes, clients: use.workload.keys, hasRelays: Boolean(delay), generators: use.workload.generators };
 }
 
-/** The bytes that a flooded cluster takes, roughly. */
+/** The bytes that a flooded cluster and the threads of its generators take, roughly. */
 function memoryOf({ variant, use }: Entrant): number {
-  return variant.nodes * (use.workload.name === "demo" ? 200 : 400) * 2 ** 20;
+  const { name, generators = 0 } = use.workload;
+  return (variant.nodes * (name === "demo" ? 200 : 400) + generators * 80) * 2 ** 20;
 }
 
 /** The entrants whose clusters fit in half of the memory and of the open files, next to the largest of the others. */

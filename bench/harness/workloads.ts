@@ -41,6 +41,10 @@ export type Workload = {
   /** The state machine that runs them instead of contracts. */
   readonly application?: string | undefined;
   readonly payload?: number | undefined;
+  /** How many load generators share the keys, if there are several. */
+  readonly generators?: number;
+  /** The keys, one for each generator, stand for the demo's one client: they share its limit of commands in flight. */
+  readonly isOneClient?: boolean;
 };
 
 /** The result of preparing a ledger: the hashes of all keys, and what a workload's `setup` has returned. */
@@ -109,8 +113,14 @@ export function demoOf(keys: number): Workload {
   return { name: "demo", keys, accounts: demoAccounts };
 }
 
-export function settingsOf({ name, keys, accounts, application }: Workload): Settings {
-  return { workload: name, keys, accounts, ...(application && { application: basename(application) }) };
+export function settingsOf({ name, keys, generators, accounts, application }: Workload): Settings {
+  return {
+    workload: name,
+    keys,
+    ...(generators && { generators }),
+    accounts,
+    ...(application && { application: basename(application) }),
+  };
 }
 
 /** The workload of a run, for titles. Run files before version 0.3 name none. */
@@ -125,9 +135,18 @@ export function workloadTitle({ workload = "demo", keys = 1, accounts }: Setting
 
 /** The workload, and the choices that all series of a run share. */
 export function loadTitle(settings: Settings): string {
-  const single = ["nodes", "down", "payload", "open", "batch", "delay", "seconds", "commands", "runs"].filter(
-    (name) => typeof settings[name] === "number",
-  );
+  const single = [
+    "generators",
+    "nodes",
+    "down",
+    "payload",
+    "open",
+    "batch",
+    "delay",
+    "seconds",
+    "commands",
+    "runs",
+  ].filter((name) => typeof settings[name] === "number");
   const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
   const inFlight =
     settings.inFlight === undefined ? [] : [`up to ${settings.inFlight.toLocaleString("en")} commands in flight`];

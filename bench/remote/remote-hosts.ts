@@ -2,14 +2,12 @@
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
-import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { type BenchClusterOptions, mustHave, startBenchCluster } from "../harness/bench-cluster.ts";
+import { type BenchClusterOptions, startBenchCluster } from "../harness/bench-cluster.ts";
+import { clientsOf, startGenerators } from "../harness/generator-calls.ts";
 import type { Machine } from "../harness/machine.ts";
-import { ownerOf } from "../harness/money-accounts.ts";
 import type { Session } from "../harness/session.ts";
 import type { Setup } from "../harness/setup.ts";
 import type { SweptCluster } from "../harness/sweep.ts";
-import { unlessAborted } from "../harness/unless-aborted.ts";
 import { at, type Workload } from "../harness/workloads.ts";
 import { type Copy, copiesOf } from "./copied-files.ts";
 import { readHostsFile } from "./hosts-file.ts";
@@ -17,6 +15,7 @@ import { type Link, openLink } from "./ssh-link.ts";
 
 export type RemoteHosts = AsyncDisposable & {
   readonly nodesMax: number;
+  readonly generators: number;
   /** The hardware of each host; that of the first node also replaces this machine's. */
   readonly setup: Partial<Setup>;
   /** One cluster at a time. */
@@ -49,6 +48,7 @@ export async function openHosts(file: string, session: Session): Promise<RemoteH
     const placed = `nodes and generators on the ${new Set(all.map(({ ssh }) => ssh)).size} hosts of ${basename(file)}; the hardware is that of node0`;
     return {
       nodesMax: nodes.length,
+      generators: generators.length,
       setup: { ...at(hardware, 0), hosts, placed },
       start: (options, workload) =>
         startOn({ nodes: nodes.slice(0, options.nodes), generators }, { ...options, basePort }, workload, session),
@@ -66,15 +66,13 @@ async function startOn(
   workload: Workload,
   { random }: Session,
 ): Promise<SweptCluster> {
-  if (workload.keys < generators.length)
-    throw new Error(`each generator needs a key; use --keys ${generators.length} or more`);
   await Promise.all([...nodes, ...generators].map((link) => link.call((host) => host.clear())));
   const prepare = async (layout: ClusterLayout): Promise<void> => {
-    const clientsOf = (place: number) => layout.clients.filter((_, key) => key % generators.length === place);
+    const clientsAt = (place: number) => clientsOf(layout.clients, { place, places: generators.length });
     await Promise.all([
       ...nodes.map((link, id) => link.copy(memberCopies(layout, [at(layout.nodes, id)]))),
       ...generators.map((link, place) =>
-        link.copy([...memberCopies(layout, clientsOf(place)), ...workloadCopies(workload)]),
+        link.copy([...memberCopies(layout, clientsAt(place)), ...workloadCopies(workload)]),
       ),
     ]);
   };
@@ -83,20 +81,10 @@ async function startOn(
   const cluster = cleaning.use(
     await startBenchCluster({ ...options, application: workload.application, clients: workload.keys, hosts, prepare }),
   );
-  // A node that ends also ends the wait for the generators.
-  const calls = generators.map(
-    (link): Link["call"] =>
-      (work) =>
-        unlessAborted(link.call(work), cluster.signal),
-  );
-  const owners = mustHave(readGenesisFile(cluster.layout.genesis)).genesis.clients.map(({ publicKey }) =>
-    ownerOf(publicKey),
-  );
-  await Promise.all(calls.map((call) => call((host) => host.connect())));
-  const prepared = await at(calls, 0)((host) => host.prepare(owners, workload));
-  await Promise.all(calls.map((call) => call((host) => host.drive(prepared, workload, random.below(2 ** 32)))));
+  const calls = generators.map(({ call }) => call);
+  const started = await startGenerators(calls, cluster, workload, random);
   cleaning.move();
-  return { ...cluster, generators: calls.map((call) => (offer, share) => call((host) => host.offer(offer, share))) };
+  return { ...cluster, generators: started };
 }
 
 function machineOver({ call }: Link): Machine {

@@ -4,8 +4,9 @@ import test from "ava";
 import { equalWorkSettings } from "../../bench/cores/equal-work.ts";
 import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
 import { mergedFigures, sliceCountOf, slicesOf } from "../../bench/cores/slices.ts";
-import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
+import { commandsInFlight, generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
+import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
@@ -72,10 +73,43 @@ test("generators share a load, and their percentiles come from all latencies tog
     p50Ms: 1,
     p99Ms: 90,
     busy: 0.5,
+    busySum: 0.75,
   });
   const row = { series: "a", xName: "nodes", x: 4, run: 1, metric: busyMetric, unit: "%", value: 90 };
   t.deepEqual(generatorNotes([row]), []);
   t.regex(generatorNotes([{ ...row, value: 91 }]).join(), /generator was the limit \(a, nodes 4\)/);
+});
+
+test("a run has a generator for every two processors, and each has a key", (t) => {
+  const countsOf = (flags: object, processors: number) => {
+    const { generators = 1, keys } = sharedWorkloadOf({ quick: false, ...flags }, {}, processors);
+    return [generators, keys];
+  };
+  const demo = { workload: "demo" };
+  for (const processors of [1, 2, 3])
+    t.deepEqual(sharedWorkloadOf({ quick: false, ...demo }, {}, processors), demoOf(1));
+  t.deepEqual(countsOf(demo, 4), [2, 2]);
+  t.deepEqual(countsOf(demo, 16), [8, 8]);
+  t.deepEqual(countsOf({}, 64), [8, 256]);
+  t.deepEqual(countsOf({ payload: [10] }, 8), [4, 256]);
+  t.deepEqual(countsOf({ ...demo, keys: 1 }, 16), [1, 1]);
+  t.deepEqual(countsOf({ keys: 3 }, 16), [3, 3]);
+  const own = { workload: "examples/workload/scores.mjs" };
+  t.deepEqual(countsOf(own, 16), [1, 256], "its variables may count commands");
+  t.deepEqual(countsOf({ ...own, generators: 12 }, 2), [12, 256]);
+  t.throws(() => countsOf({ keys: 2, generators: 3 }, 16), { message: /use --keys 3 or more/ });
+});
+
+test("the commands in flight do not depend on the machine", (t) => {
+  for (const [keys, inFlight] of [
+    [undefined, 8192],
+    [1, 8192],
+    [8, 256],
+  ])
+    for (const processors of [2, 16]) {
+      const workload = sharedWorkloadOf({ quick: false, workload: "demo", ...(keys && { keys }) }, {}, processors);
+      t.is(commandsInFlight(workload, { batched: false }), inFlight ?? 0);
+    }
 });
 
 test("a flood's rate counts the time until its last generator ends", (t) => {

@@ -48,6 +48,34 @@ test.serial(
   },
 );
 
+test.serial("generator threads share the demo's flood, and the log has exactly what they count", async (t) => {
+  const folders = benchFolders(t);
+  const line = "throughput -n 1 --quick --workload demo --generators 2 --commands 51 --audit --out";
+  const { code, stdout, stderr } = await runBench(folders, [...line.split(" "), folders.out]);
+  t.is(code, 0, stderr);
+  // Two floods, and a warm-up of twice their size.
+  t.regex(stderr, /exactly the 306 commands/);
+  t.regex(stdout, /^settings .*keys 2; generators 2; /m);
+  t.like(mustHave(readRun(folders.out)).settings, { keys: 2, generators: 2, inFlight: 8192 });
+  leftNothing(t, folders);
+});
+
+test.serial("each generator thread sends with its own keys, and a failure in one ends the run", async (t) => {
+  const folders = benchFolders(t);
+  const source = `
+    import { threadId } from "node:worker_threads";
+    const keys = new Set();
+    export function next({ key, number }) {
+      keys.add(key);
+      if (key === 1 && number === 10) throw new Error(\`keys \${[...keys]} on \${threadId > 0 ? "a worker" : "the main thread"}\`);
+      return \`CreateAccount Key\${key}Number\${number}\`;
+    }`;
+  const { code, stderr } = await runBench(folders, [...floodOf(folders, source), "--generators", "2"]);
+  t.is(code, 1);
+  t.regex(stderr, /^flood: load\.mjs: next: keys 1 on a worker \(line 6\)$/m);
+  leftNothing(t, folders);
+});
+
 test.serial("a workload's wrong syntax and its missing await get one line, and leave nothing", async (t) => {
   const folders = benchFolders(t);
   const syntax = await runBenchHere(folders, floodOf(folders, "export function next() {\n  return 1 +;\n}"));

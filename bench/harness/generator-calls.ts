@@ -1,0 +1,90 @@
+/** Load generators that have their own clients: on threads of this process, or on the machines of `--hosts`. */
+import type { Remote } from "comlink";
+import { scaledLimits } from "../../client/client.ts";
+import { findMembers } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { type BenchCluster, connectSenders, mustHave } from "./bench-cluster.ts";
+import { generatorOf, type LoadGenerator, type Offer, partOf, type Share, type Tally } from "./generator.ts";
+import { silenceMs } from "./keep-open.ts";
+import { ownerOf } from "./money-accounts.ts";
+import { createRandom, type Random } from "./random.ts";
+import { unlessAborted } from "./unless-aborted.ts";
+import { at, driverOf, type Prepared, prepareLedger, type Sender, type Workload } from "./workloads.ts";
+
+/** Arguments and results are plain data. */
+export type GeneratorCalls = {
+  /** Connects the clients with these names, and waits until the cluster answers. `openMax` limits each one's commands in flight. */
+  readonly connect: (names: readonly string[], openMax: number | undefined) => Promise<void>;
+  readonly prepare: (owners: readonly string[], workload: Workload) => Promise<Prepared>;
+  readonly drive: (prepared: Prepared, workload: Workload, seed: number) => Promise<void>;
+  readonly offer: (offer: Offer, share: Share) => Promise<Tally>;
+  readonly disconnect: () => Promise<void>;
+};
+
+/** Rejects if the generator's thread or host has ended. */
+export type CallGenerator = <Result>(work: (generator: Remote<GeneratorCalls>) => Promise<Result>) => Promise<Result>;
+
+/** The generator's side. `dir` has the cluster's files, and `localOf` gives a workload the path that its file has here. */
+export function generatorCalls(
+  dir: string,
+  localOf: (workload: Workload) => Workload = (same) => same,
+): GeneratorCalls {
+  // Work is cancelled by the end of the thread or process.
+  const { signal } = new AbortController();
+  let senders: Sender[] = [];
+  let generator: LoadGenerator | undefined;
+  return {
+    connect: async (names, openMax) => {
+      const layout = mustHave(findMembers(dir));
+      const clients = layout.clients.filter(({ name }) => names.includes(name));
+      senders = await connectSenders({ ...layout, clients }, Infinity, { openMax });
+      await at(senders, 0)
+        .client.query("demo/juno\n0", { signal: AbortSignal.timeout(silenceMs) })
+        .catch(() => {
+          throw new Error(
+            "the nodes do not answer this generator; with --hosts, check their addresses in the hosts file, and the firewalls",
+          );
+        });
+    },
+    prepare: (owners, workload) => prepareLedger(at(senders, 0).client, owners, localOf(workload), { signal }),
+    drive: async (prepared, workload, seed) => {
+      const driver = await driverOf(senders, localOf(workload), prepared, { signal, random: createRandom(seed) });
+      generator = generatorOf(driver, signal);
+    },
+    offer: (offer, share) => generator?.(offer, share) ?? Promise.reject(new Error("assert: drive comes before offer")),
+    disconnect: async () => void (await Promise.all(senders.map(({ client }) => client.close()))),
+  };
+}
+
+/** The generators get the clients in turn. */
+export function clientsOf<Client>(clients: readonly Client[], { place, places }: Share): Client[] {
+  return clients.filter((_, key) => key % places === place);
+}
+
+/** The benchmark's side: connects each generator's clients, and lets the first generator prepare the ledger. */
+export async function startGenerators(
+  links: readonly CallGenerator[],
+  { layout, signal }: BenchCluster,
+  workload: Workload,
+  random: Random,
+): Promise<LoadGenerator[]> {
+  // A node that ends also ends the wait for the generators.
+  const calls = links.map(
+    (call): CallGenerator =>
+      (work) =>
+        unlessAborted(call(work), signal),
+  );
+  const owners = mustHave(readGenesisFile(layout.genesis)).genesis.clients.map(({ publicKey }) => ownerOf(publicKey));
+  await Promise.all(
+    calls.map((call, place) => {
+      const share = { place, places: calls.length };
+      const names = clientsOf(layout.clients, share).map(({ name }) => name);
+      const openMax = workload.isOneClient ? partOf(scaledLimits().requestsMax, share) : undefined;
+      return call((generator) => generator.connect(names, openMax));
+    }),
+  );
+  const prepared = await at(calls, 0)((generator) => generator.prepare(owners, workload));
+  const seeds = calls.map(() => random.below(2 ** 32));
+  await Promise.all(calls.map((call, i) => call((generator) => generator.drive(prepared, workload, at(seeds, i)))));
+  return calls.map((call) => (offer, share) => call((generator) => generator.offer(offer, share)));
+}

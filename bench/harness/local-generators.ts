@@ -1,0 +1,55 @@
+/** Decides how many load generators share a workload, and starts their threads on this machine. */
+import { MessageChannel, Worker } from "node:worker_threads";
+import { wrap } from "comlink";
+import { usableProcessors } from "../../config/processors.ts";
+import { endpointOf } from "../../pools/endpoint.ts";
+import type { SweepFlags, WorkloadFlags } from "./flags.ts";
+import type { CallGenerator, GeneratorCalls } from "./generator-calls.ts";
+import type { GeneratorBoot } from "./generator-thread.ts";
+import { moduleFile } from "./installation.ts";
+import type { Session } from "./session.ts";
+import { unlessAborted } from "./unless-aborted.ts";
+import { payloadFile, type Workload, workloadOf } from "./workloads.ts";
+
+/** A generator takes up to four times as long for a command as a node's busiest thread, so these can send twice its ceiling. */
+const threadsMax = 8;
+
+/**
+ * The workload of the flags, with the number of generators that share it: the hosts file's, `--generators`, or one for every two
+ * processors. Throws if there are too few keys for those that the user has asked for.
+ */
+export function sharedWorkloadOf(
+  flags: WorkloadFlags & Pick<SweepFlags, "payload" | "generators"> & { readonly quick: boolean },
+  { hosts }: Pick<Session, "hosts">,
+  processors: number = usableProcessors(),
+): Workload {
+  if (hosts !== undefined && flags.generators !== undefined)
+    throw new Error("the hosts file lists the generators; leave out --generators");
+  const workload = workloadOf(flags);
+  const asked = hosts?.generators ?? flags.generators;
+  // The user's module may count in a variable, of which each thread would have its own.
+  const isUsersOwn = workload.file !== undefined && workload.file !== payloadFile;
+  const wanted = asked ?? (isUsersOwn ? 1 : Math.min(threadsMax, Math.floor(processors / 2)));
+  if (wanted <= 1) return workload;
+  if (workload.name === "demo" && flags.keys === undefined)
+    return { ...workload, keys: wanted, generators: wanted, isOneClient: true };
+  if (asked !== undefined && workload.keys < asked)
+    throw new Error(`each generator needs a key; use --keys ${asked} or more`);
+  return workload.keys === 1 ? workload : { ...workload, generators: Math.min(wanted, workload.keys) };
+}
+
+/** `dir` has the cluster's files. The threads, and with them their connections, end with `cleaning`. */
+export function startGeneratorThreads(count: number, dir: string, cleaning: AsyncDisposableStack): CallGenerator[] {
+  return Array.from({ length: count }, (_, place): CallGenerator => {
+    const name = `generator${place}`;
+    const { port1, port2: port } = new MessageChannel();
+    const workerData: GeneratorBoot = { dir, port };
+    const thread = new Worker(moduleFile("bench/harness/generator-thread"), { name, workerData, transferList: [port] });
+    cleaning.defer(async () => void (await thread.terminate()));
+    const ended = new AbortController();
+    thread.on("error", (error) => ended.abort(new Error(`${name}: ${Object(error).message ?? error}`)));
+    thread.on("exit", (code) => ended.abort(new Error(`${name} ended by itself (${code})`)));
+    const generator = wrap<GeneratorCalls>(endpointOf(port1));
+    return (work) => unlessAborted(work(generator), ended.signal);
+  });
+}
