@@ -1,16 +1,19 @@
-/** Runs one tier of the tests. scripts/test.sh calls this after it has installed the packages. */
+/** Runs one tier of the tests. This is `npm test`, and scripts/test.sh calls it after it has installed the packages. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { findProgram } from "../test/find-program.ts";
 import { cases } from "../test/search-size.ts";
+import { engineFolders } from "../test/together/groups.ts";
 import { watchRun } from "../test/together/watch-run.ts";
 
-const usage = `Usage: ./scripts/test.sh [--slow | --tools] [--bare] [--other-machine] [--times] [FILE.test.ts ...]
+const usage = `Usage: ./scripts/test.sh [--engine | --slow | --tools] [--bare] [--other-machine] [--times] [FILE.test.ts ...]
 
-Without flags: types, lint and the quick tests, which need only Node.js and npm.
+Without flags: types, lint and the quick tests, which need only Node.js and npm. With files: only their tests.
+npm test takes the same arguments. For ava's own flags, such as --match, run npx ava FILE.
 
+  --engine          only the quick tests of ${engineFolders.join(", ")}
   --slow            all other tests
   --tools           only those slow tests that use optional programs, such as Chromium
   --bare            hides the optional programs, as on a fresh machine
@@ -31,7 +34,7 @@ function barePath(folder: string): string {
 }
 
 async function runTier(flags: readonly string[], files: readonly string[]): Promise<boolean> {
-  const tier = ["tools", "slow"].find((name) => flags.includes(`--${name}`)) ?? "quick";
+  const tier = ["tools", "slow", "engine"].find((name) => flags.includes(`--${name}`)) ?? "quick";
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
   const PATH = flags.includes("--bare") ? barePath(join(folder.path, "bin")) : process.env.PATH;
   const JUNO_TESTS = files.length > 0 && tier === "quick" ? "files" : tier;
@@ -48,7 +51,7 @@ async function runTier(flags: readonly string[], files: readonly string[]): Prom
   if (!passes(process.execPath, "scripts/warm-cache.ts")) return false;
 
   // Several times what the longest file takes on two busy cores. Longer searches get more time.
-  const fileMs = Math.min(cases(JUNO_TESTS === "quick" ? 6 : 15), 24 * 60) * 60_000;
+  const fileMs = Math.min(cases(["quick", "engine"].includes(JUNO_TESTS) ? 6 : 15), 24 * 60) * 60_000;
   const deadlines = { fileMs, runMs: 5 * fileMs, graceMs: 15_000 };
   const { ok, flaws, times } = await watchRun([`--timeout=${deadlines.runMs}`, ...files], options, deadlines);
   if (flags.includes("--times")) {
@@ -62,9 +65,10 @@ async function runTier(flags: readonly string[], files: readonly string[]): Prom
 }
 
 const { flags = [], files = [] } = Object.groupBy(process.argv.slice(2), (one) =>
-  one.endsWith(".ts") ? "files" : "flags",
+  one.startsWith("-") ? "flags" : "files",
 );
-const unknown = flags.find((flag) => !["--slow", "--tools", "--bare", "--other-machine", "--times"].includes(flag));
+const knownFlags = ["--engine", "--slow", "--tools", "--bare", "--other-machine", "--times"];
+const unknown = flags.find((flag) => !knownFlags.includes(flag));
 if (unknown === undefined) process.exitCode = (await runTier(flags, files)) ? 0 : 1;
 else if (unknown === "--help") console.log(usage);
 else {

@@ -1,14 +1,15 @@
-/** Seeded searches are short in `npm test`. `JUNO_SEARCH=10` makes them ten times as long, and `JUNO_SEED` draws other cases. */
+/** Seeded searches are short in both tiers. `JUNO_SEARCH=10` makes them ten times as long, and `JUNO_SEED` draws other cases. */
 
 const factor = Number(process.env.JUNO_SEARCH ?? 1);
 if (!Number.isInteger(factor) || factor < 1) throw new Error("JUNO_SEARCH must be a whole number from 1");
 
 export const searchSeed: number = Number(process.env.JUNO_SEED ?? 1);
 
-/** For the searches that run in both tiers (together/slow-files.ts). */
+/** For the searches that run in both tiers (together/slow-files.ts). A file that runs by its name is in neither. */
+export const isQuickTier: boolean = process.env.JUNO_TESTS === "quick";
 export const isSlowTier: boolean = process.env.JUNO_TESTS === "slow";
 
-/** The number of cases of a search that has `quick` of them in `npm test`. */
+/** The number of cases of a search that has `quick` of them by default. */
 export function cases(quick: number): number {
   return quick * factor;
 }

@@ -15,7 +15,7 @@ export type Result = {
 
 /**
  * Seeds of the tests, by size of the cluster: odd ones have a calm network, even ones a rough one. In each four seeds, the last two
- * vote through the leader. The quick tier runs only the first seed of each size.
+ * vote through the leader. Outside the slow tier, only the first seed of each size runs.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
   [4, [1, 4]],
@@ -60,12 +60,12 @@ export async function runRow(row: Row, seedsOf: (nodes: number) => readonly numb
   return { schedules, told, failure };
 }
 
-/** Runs a row as `npm test` does. */
+/** Runs a row as liars.test.ts does. */
 export function runInTests(row: Row): Promise<Result> {
   return runRow(row, (nodes) => (isSlowTier ? (seedsInTests.get(nodes) ?? []) : quickSeeds(row, nodes)));
 }
 
-/** Number of schedules in `npm test`. */
+/** Number of schedules outside the slow tier. */
 export function schedulesOf(row: Behaviour): number {
   return row.nodes.flatMap((nodes) => quickSeeds(row, nodes)).length;
 }

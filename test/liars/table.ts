@@ -10,12 +10,13 @@ const head = `# Liars
 
 Byzantine members in the tests, and what has to be observed of each, besides every invariant of the [simulator](../sim/README.md).
 
-    npm run liars                                all rows, under more seeds than \`npm test\`
+    npm run liars                                all rows, under more seeds than the tests
     npm run twins -- --all                       every small scenario of Twins
     npm run twins -- --scenarios 5000 --seed 1   larger ones, drawn at random
 
-A row on the simulator runs for clusters of several sizes, on a calm network and on one that loses, duplicates and reorders. \`npm test\`
-runs four nodes on the first and, except in some long rows, seven on the second; \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
+A row on the simulator runs for clusters of several sizes, on a calm network and on one that loses, duplicates and reorders. \`npx ava test/liars/liars.test.ts\`
+runs four nodes on the first and, except in some long rows, seven on the second. The quick tier does that for a few rows.
+The slow tier runs these two sizes on both networks, and \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
 
 **Twins** are two copies of a node with one key, in partitions and under leaders that a scenario names ([twins](twins)). Four nodes over
 three terms make 147,456 scenarios; all were played, none was unsafe and all healed, in 29 minutes on two busy cores.
@@ -32,7 +33,7 @@ export function liarsPage(): string {
   return `${head}${lines.join("\n")}\n\nUnder other ids:\n\n${same.join("\n")}\n`;
 }
 
-/** The last three columns: how the row runs, its schedules in \`npm test\`, and whether everything was observed. */
+/** The last three columns: how the row runs, its schedules in the short form, and whether everything was observed. */
 function runOf(row: Row): [string, string, string] {
   if (row.how === "waits") return ["not yet", "0", `no: ${row.why}`];
   if (row.how !== "simulator") {

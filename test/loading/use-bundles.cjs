@@ -1,5 +1,5 @@
 /**
- * Loaded into each process and thread in `npm run check` (ava.config.js): Juno's processes and threads start from the files of bundle.ts.
+ * Loaded into each process and thread in `npm test` (ava.config.js): Juno's processes and threads start from the files of bundle.ts.
  * A module that changes Juno's source while it loads sets TEST_UNBUNDLED.
  */
 const { registerHooks, setSourceMapsSupport } = require("node:module");

@@ -23,7 +23,9 @@ export type Group = keyof typeof groups;
 const needsOwnProcess =
   /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|queryObjects|process\.env\.\w+ =|chdir/;
 
-/** "tools" is the part of the slow tier that uses optional programs. */
+export const engineFolders: readonly string[] = ["consensus", "actors", "client", "pools", "wire", "transport"];
+
+/** "engine" is the part of the quick tier in `engineFolders`. "tools" is the part of the slow tier that uses optional programs. */
 export function filesOfTier(tier: string): string[] {
   const matching = (patterns: readonly string[]) =>
     globSync(
@@ -34,7 +36,8 @@ export function filesOfTier(tier: string): string[] {
   if (tier === "tools") return matching(withTools);
   if (tier === "slow") return matching([...long, ...withTools, ...inBoth]);
   const slow = new Set(matching([...long, ...withTools]));
-  return matching(["**/*"]).filter((file) => !slow.has(file));
+  const patterns = tier === "engine" ? engineFolders.map((folder) => `${folder}/**/*`) : ["**/*"];
+  return matching(patterns).filter((file) => !slow.has(file));
 }
 
 function groupOf(file: string): string | undefined {
@@ -42,14 +45,14 @@ function groupOf(file: string): string | undefined {
   return group === undefined || needsOwnProcess.test(readFileSync(new URL(file, root), "utf8")) ? undefined : group;
 }
 
-export function filesOf(group: Group): string[] {
-  return filesOfTier("quick").filter((file) => groupOf(file) === group);
+export function filesOf(group: Group, tier: string): string[] {
+  return filesOfTier(tier).filter((file) => groupOf(file) === group);
 }
 
 /** The files that ava starts a process for. With "files", the command line chooses among all. */
 export function entryFiles(tier: string): string[] {
   if (tier === "files") return ["test/**/*.test.ts"];
-  if (tier !== "quick") return filesOfTier(tier);
+  if (tier !== "quick" && tier !== "engine") return filesOfTier(tier);
   const entryOf = (file: string, group = groupOf(file)) => (group === undefined ? file : `test/together/${group}.ts`);
   return [...new Set(filesOfTier(tier).map((file) => entryOf(file)))];
 }

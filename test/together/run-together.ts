@@ -10,7 +10,7 @@ export async function runTogether(group: Group): Promise<void> {
   const url = new URL("declared.ts", import.meta.url).href;
   registerHooks({ resolve: (specifier, context, next) => next(specifier === "ava" ? url : specifier, context) });
   const byFile = new Map<string, Declared[]>();
-  for (const file of filesOf(group)) {
+  for (const file of filesOf(group, process.env.JUNO_TESTS ?? "quick")) {
     enterFile(file);
     await import(new URL(`../../${file}`, import.meta.url).href);
     if (declared.length === 0) throw new Error(`${file} declares no test`);

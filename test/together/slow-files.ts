@@ -1,6 +1,6 @@
 /** The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. All other files are in the quick tier. */
 
-/** These take over eight seconds. `./scripts/test.sh --times` shows the time of each file. */
+/** These take too long for the quick tier. `./scripts/test.sh --times` shows the time of each file. */
 const long = [
   "actors/message-costs",
   "books/{organisation,released-module,routes,verbs}",
@@ -9,7 +9,8 @@ const long = [
   "e2e/*",
   "fuzz/targets",
   "gateway/{calls,exports,keys,new-gateway,reads,tables,wishes}",
-  "hopper/check/conservation",
+  "history/history",
+  "hopper/check/{conservation,forgery}",
   "hopper/finance/{open-items,state}",
   "hopper/run/{costs,flags,hazards}",
   "hopper/soundness/search",
@@ -31,7 +32,7 @@ const long = [
   "upgrades/*",
 ];
 
-/** These use a program that a machine may lack. CI also runs them without it. */
+/** These use a program that a machine may lack. `.ci/run release` also runs them without it. */
 const withTools = [
   "bench/{peers,shaped}",
   "books/{round-trips,banks}",
