@@ -3,9 +3,11 @@
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import type { Answered } from "./harness/generator.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
+import { mixedFigures, requestKinds } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
@@ -23,7 +25,7 @@ export type FloodFlags = CommonFlags &
 
 export const floodBenchmark: Benchmark<FloodFlags> = {
   name: "flood",
-  headline: /^(throughput|latency p99|CPU of all|batch size|greatest memory)/,
+  headline: /^(throughput|latency p99|latency p50 of|share of queries|CPU of all|batch size|greatest memory)/,
   nodes: "swept",
   measure,
   pictures,
@@ -46,11 +48,12 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
       row(run, "throughput", "commands/s", figures.commandsPerSecond);
       row(run, "latency p50", "ms", figures.p50Ms);
       row(run, "latency p99", "ms", figures.p99Ms);
+      for (const figure of mixedFigures(figures)) row(run, ...figure);
       row(run, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
       row(run, busyMetric, "%", 100 * figures.busy);
     };
     const recordSamples = (seen: readonly Sample[], run: number): void => {
-      const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - (seen[0]?.atMs ?? 0), statuses }));
+      const shifted = seen.map((sample) => ({ ...sample, atMs: sample.atMs - (seen[0]?.atMs ?? 0) }));
       for (const one of sampleRows(shifted, run)) samples.push({ ...one, series: labelled(label, one.series) });
       for (const [metric, unit, value] of totals(shifted)) row(run, metric, unit, value);
     };
@@ -73,9 +76,12 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   return { settings, rows, samples, errors: [], notes: ["a batch is what the leader appends and sends at once."] };
 }
 
-/** The samples as rows: queue depths of the fullest node, memory, and the leader's throughput, batches and syncs. */
+/** The samples as rows: the clients' answers, queue depths of the fullest node, memory, and the leader's batches and syncs. */
 export function sampleRows(samples: readonly Sample[], run: number): Row[] {
   const rows: Row[] = [];
+  const answeredBetween = (kind: keyof Answered, first?: Sample, last?: Sample): number =>
+    answeredIn(last, kind) - answeredIn(first, kind);
+  const isMixed = requestKinds.every((kind) => answeredBetween(kind, samples[0], samples.at(-1)) > 0);
   let before: Sample | undefined;
   for (const sample of samples) {
     const x = Math.round(sample.atMs);
@@ -89,11 +95,14 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
     const memory = statuses.map(({ rssBytes }) => rssBytes / 2 ** 20);
     row("memory", "largest node", "MiB", Math.max(...memory));
     row("memory", "smallest node", "MiB", Math.min(...memory));
+    const seconds = (sample.atMs - (before?.atMs ?? 0)) / 1000;
+    // Counted by the clients, as in the table: the log has no queries, and has the validators' reports.
+    if (before !== undefined)
+      for (const kind of ["all", ...(isMixed ? requestKinds : [])] as const)
+        row("throughput", kind, "commands/s", answeredBetween(kind, before, sample) / seconds);
     const leader = leaderAmong(statuses);
     const leaderBefore = before?.statuses.find(({ id }) => id === leader?.id);
-    if (leader !== undefined && leaderBefore !== undefined && before !== undefined) {
-      const seconds = (sample.atMs - before.atMs) / 1000;
-      row("throughput", "committed", "commands/s", (leader.commitIndex - leaderBefore.commitIndex) / seconds);
+    if (leader !== undefined && leaderBefore !== undefined) {
       const batches = counter(leader, "store", "segments") - counter(leaderBefore, "store", "segments");
       const entries = counter(leader, "store", "entries") - counter(leaderBefore, "store", "entries");
       if (batches > 0) row("batch size", "mean since the sample before", "commands", entries / batches);
@@ -103,6 +112,10 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
     before = sample;
   }
   return rows;
+}
+
+function answeredIn(sample: Sample | undefined, kind: keyof Answered): number {
+  return (sample?.answered ?? []).reduce((sum, counts) => sum + counts[kind], 0);
 }
 
 function totals(samples: readonly Sample[]): (readonly [metric: string, unit: string, value: number])[] {
@@ -142,6 +155,12 @@ function pictures(file: RunFile): Picture[] {
     throughput: "Throughput",
     "latency p99": "Latency, p99",
     "greatest memory of a node": "Greatest memory of a node",
+    ...(ofMetric(summary, "share of queries").length > 0 && {
+      "throughput of commands": "Throughput of commands",
+      "throughput of queries": "Throughput of queries",
+      "latency p99 of commands": "Latency of commands, p99",
+      "latency p99 of queries": "Latency of queries, p99",
+    }),
   };
   const curve = sweepCurve(file);
   const panels = Object.entries(titles).map(([metric, title]): Panel => {
@@ -186,7 +205,13 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
     ...queues,
     marks: queues.marks.map((mark) => ({ ...mark, points: mark.points.filter(({ series }) => fullest.has(series)) })),
   };
-  const throughput = panel("Throughput", "throughput", "commands/s");
+  const isMixed = of("throughput").some(({ series }) => series === "queries");
+  const hasQueries = isMixed || settings.workload === "balances";
+  const throughput = panel(
+    isMixed ? "Throughput (last run)" : "Throughput",
+    "throughput",
+    hasQueries ? "answers/s" : "commands/s",
+  );
   const kind = settings.batched === true ? "batched" : "single";
   const title = `How does a cluster handle a flood of ${kind} commands?`;
   return [

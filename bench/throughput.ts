@@ -6,6 +6,7 @@ import { equalFloods, floodEntrant, inFlightSetting } from "./harness/flood-entr
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
+import { mixedFigures } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
@@ -32,7 +33,7 @@ const bytesMetric = "leader's bytes per command";
 
 export const throughputBenchmark: Benchmark<ThroughputFlags> = {
   name: "throughput",
-  headline: /^(throughput$|estimated ceiling|leader's bytes)/,
+  headline: /^(throughput|latency p\d+ of|share of queries|estimated ceiling|leader's bytes)/,
   nodes: "swept",
   measure,
   pictures,
@@ -59,6 +60,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
       row("latency p50 in the flood", "ms", figures.p50Ms);
       row("latency p99 in the flood", "ms", figures.p99Ms);
+      for (const figure of mixedFigures(figures)) row(...figure);
       row(busyMetric, "%", 100 * figures.busy);
     };
     const floods = equalFloods(workload, { open, batch, ...extents.measured });

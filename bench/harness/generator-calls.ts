@@ -4,7 +4,15 @@ import { scaledLimits } from "../../client/client.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { type BenchCluster, connectSenders, mustHave } from "./bench-cluster.ts";
-import { generatorOf, type LoadGenerator, type Offer, partOf, type Share, type Tally } from "./generator.ts";
+import {
+  type Answered,
+  generatorOf,
+  type LoadGenerator,
+  type Offer,
+  partOf,
+  type Share,
+  type Tally,
+} from "./generator.ts";
 import { silenceMs } from "./keep-open.ts";
 import { ownerOf } from "./money-accounts.ts";
 import { createRandom, type Random } from "./random.ts";
@@ -18,6 +26,7 @@ export type GeneratorCalls = {
   readonly prepare: (owners: readonly string[], workload: Workload) => Promise<Prepared>;
   readonly drive: (prepared: Prepared, workload: Workload, seed: number) => Promise<void>;
   readonly offer: (offer: Offer, share: Share) => Promise<Tally>;
+  readonly answered: () => Promise<Answered>;
   readonly disconnect: () => Promise<void>;
 };
 
@@ -52,6 +61,7 @@ export function generatorCalls(
       generator = generatorOf(driver, signal);
     },
     offer: (offer, share) => generator?.(offer, share) ?? Promise.reject(new Error("assert: drive comes before offer")),
+    answered: () => generator?.answered?.() ?? Promise.reject(new Error("assert: drive comes before answered")),
     disconnect: async () => void (await Promise.all(senders.map(({ client }) => client.close()))),
   };
 }
@@ -86,5 +96,8 @@ export async function startGenerators(
   const prepared = await at(calls, 0)((generator) => generator.prepare(owners, workload));
   const seeds = calls.map(() => random.below(2 ** 32));
   await Promise.all(calls.map((call, i) => call((generator) => generator.drive(prepared, workload, at(seeds, i)))));
-  return calls.map((call) => (offer, share) => call((generator) => generator.offer(offer, share)));
+  return calls.map((call) => {
+    const generate: LoadGenerator = (offer, share) => call((generator) => generator.offer(offer, share));
+    return Object.assign(generate, { answered: () => call((generator) => generator.answered()) });
+  });
 }

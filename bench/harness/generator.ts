@@ -6,6 +6,7 @@ import { scaledLimits } from "../../client/client.ts";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
 import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
+import { byKind, type KindFigures, type Kinds, mergeKinds, type RequestKind } from "./request-kinds.ts";
 import { at, type Driver, demoPayload, requireOk, type Workload } from "./workloads.ts";
 
 export type Flood = Extent & {
@@ -28,8 +29,8 @@ export type Tally = LoadFigures & {
   readonly busy: number;
   /** The cores that all generators have used together, if there are several. */
   readonly busySum?: number;
-  /** Those of one generator's `commands` that were queries of a mixed load. */
-  readonly queries?: number;
+  /** `commands` by kind, if the load may have both commands and queries. */
+  readonly kinds?: Kinds;
 };
 
 export type Progress = (done: number) => void;
@@ -39,7 +40,10 @@ export type LoadGenerator = {
   (offer: Offer, share: Share, onProgress?: Progress): Promise<Tally>;
   /** Does the work for these floods that does not belong in their measurement. */
   readonly prepare?: (floods: readonly Flood[]) => Promise<void>;
+  readonly answered?: () => Promise<Answered>;
 };
+/** Running totals of a generator's floods. The kinds are counted only for a load that may have both. */
+export type Answered = Readonly<Record<"all" | RequestKind, number>>;
 export type Share = { readonly place: number; readonly places: number };
 
 /** Messages in flight in a flood, or one for each key if there are more keys. */
@@ -52,20 +56,54 @@ const settledPart = 0.25;
 
 export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator {
   let turn = 0;
-  const byKeysInTurn: Driver = { ...driver, send: (_, count) => driver.send(turn++, count) };
-  return async (offer, share, onProgress) => {
+  const byKeysInTurn: Driver = { ...driver, send: (_, count, onPart) => driver.send(turn++, count, onPart) };
+  const answered = { all: 0, commands: 0, queries: 0 };
+  const generate: LoadGenerator = async (offer, share, onProgress) => {
     const startedAt = performance.now();
     const beforeMs = threadCpuMs();
-    const queriesBefore = driver.queries?.() ?? 0;
     const busy = (): number => (threadCpuMs() - beforeMs) / (performance.now() - startedAt);
-    const queries = (): number => (driver.queries?.() ?? 0) - queriesBefore;
-    if ("rate" in offer)
-      return { ...(await sendSteadily(byKeysInTurn, offer, share, signal)), busy: busy(), queries: queries() };
+    if ("rate" in offer) return { ...(await sendSteadily(byKeysInTurn, offer, share, signal)), busy: busy() };
     // Each message in flight keeps its key, unless some keys would then never send.
     const hasIdleKeys = (offer.open ?? Infinity) < driver.workload.keys;
-    const figures = await flood(hasIdleKeys ? byKeysInTurn : driver, offer, share, signal, onProgress);
-    return { ...figures, late: {}, unanswered: 0, busy: busy(), queries: queries() };
+    const timed = timeKinds(hasIdleKeys ? byKeysInTurn : driver, answered);
+    const answeredBefore = answered.all;
+    const figures = await flood(timed.driver, offer, share, signal, (done) => {
+      answered.all = answeredBefore + done;
+      onProgress?.(done);
+    });
+    return { ...figures, ...timed.kindsOf(figures), late: {}, unanswered: 0, busy: busy() };
   };
+  return Object.assign(generate, { answered: async () => ({ ...answered }) });
+}
+
+/** Measures the commands and the queries of one flood separately, and adds them to `answered`. */
+function timeKinds(
+  driver: Driver,
+  answered: Record<RequestKind, number>,
+): { readonly driver: Driver; readonly kindsOf: (figures: LoadFigures) => Pick<Tally, "kinds"> } {
+  const before = { ...answered };
+  const latencies = byKind(createLatencyHistogram);
+  const send: Driver["send"] = (key, count) => {
+    const sentAt = performance.now();
+    return driver.send(key, count, (kind, requests, part) => {
+      const record = (): void => {
+        answered[kind] += requests;
+        recordMs(latencies[kind], performance.now() - sentAt);
+      };
+      // `send` reports a failure.
+      part.then(record, () => undefined);
+    });
+  };
+  const kindsOf = ({ commands, commandsPerSecond }: LoadFigures): Pick<Tally, "kinds"> => {
+    const counts = byKind((kind) => answered[kind] - before[kind]);
+    if (counts.commands + counts.queries === 0) return {};
+    const figuresOf = (kind: RequestKind): KindFigures => ({
+      ...loadFiguresOf(counts[kind], (commandsPerSecond * counts[kind]) / commands, latencies[kind]),
+      unanswered: 0,
+    });
+    return { kinds: byKind(figuresOf) };
+  };
+  return { driver: { ...driver, send }, kindsOf };
 }
 
 /** Processor time of the calling thread. Unlike the event loop's utilization, it leaves out the wait for a core. */
@@ -105,13 +143,16 @@ export function partOf(total: number, { place, places }: Share): number {
 
 /** Of generators that began an offer at the same time. */
 export function mergeTallies(all: readonly Tally[], offer: Offer): Tally {
-  const sum = (name: "commands" | "commandsPerSecond" | "unanswered"): number =>
-    all.reduce((total, one) => total + one[name], 0);
+  const sum = (name: "commands" | "commandsPerSecond" | "unanswered", parts: readonly KindFigures[] = all): number =>
+    parts.reduce((total, one) => total + one[name], 0);
   // A flood lasts until its last generator ends. That one speeds up when it is alone, so the sum of the rates would be too high.
   const seconds = Math.max(...all.map(({ commands, commandsPerSecond }) => commands && commands / commandsPerSecond));
-  const rate = "rate" in offer ? sum("commandsPerSecond") : seconds && sum("commands") / seconds;
+  const rateOf = (parts: readonly KindFigures[]): number =>
+    "rate" in offer ? sum("commandsPerSecond", parts) : seconds && sum("commands", parts) / seconds;
+  const kinds = all.map((one) => one.kinds).filter((own) => own !== undefined);
   return {
-    ...loadFiguresOf(sum("commands"), rate, mergeHistograms(all.map((one) => one.latencies))),
+    ...loadFiguresOf(sum("commands"), rateOf(all), mergeHistograms(all.map((one) => one.latencies))),
+    ...(kinds.length > 0 && { kinds: mergeKinds(kinds, rateOf) }),
     late: mergeHistograms(all.map((one) => one.late)),
     unanswered: sum("unanswered"),
     busy: Math.max(...all.map((one) => (one.commands > 0 ? one.busy : 0))),
@@ -187,13 +228,23 @@ async function sendSteadily(
   // Generators take turns, or their commands would arrive in bursts.
   if (share.place > 0) await sleep(dueAt(rate, share.place));
   const sent: Promise<void>[] = [];
-  const send: Driver["send"] = (key, count) => at(sent, sent.push(driver.send(key, count)) - 1);
+  const kindsByDue = new Map<number, RequestKind>();
+  const send: Driver["send"] = (number, count) => {
+    const answer = driver.send(number, count, (kind) => kindsByDue.set(dueAt(steady.rate, number), kind));
+    sent.push(answer);
+    return answer;
+  };
   const loop = await runOpenLoop({ send }, { ...steady, drainSeconds, signal });
   if (loop.refused > 0) throw new Error(`${loop.refused} commands failed, the first with ${loop.firstError}`);
   // Unanswered commands would delay the next measurement.
   if (loop.unanswered.length > 0)
     await keepOpen({ open: 1, perMessage: 1 }, sent.reverse().length, async () => sent.pop(), signal);
-  return tallyOf(loop, seconds);
+  const figuresOf = (kind: RequestKind): KindFigures => {
+    const answers = loop.answers.filter(({ dueMs }) => kindsByDue.get(dueMs) === kind);
+    const unanswered = loop.unanswered.filter((dueMs) => kindsByDue.get(dueMs) === kind);
+    return tallyOf({ ...loop, answers, unanswered, sent: answers.length + unanswered.length, lateMs: [] }, seconds);
+  };
+  return { ...tallyOf(loop, seconds), ...(kindsByDue.size > 0 && { kinds: byKind(figuresOf) }) };
 }
 
 /** Unanswered commands count with the time they waited until the end. */

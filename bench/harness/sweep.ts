@@ -125,10 +125,10 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   const generators = cluster.generators.map((send): LoadGenerator => {
     const counting: LoadGenerator = async (...args) => {
       const tally = await send(...args);
-      counted += tally.commands - (tally.queries ?? 0);
+      counted += tally.commands - (tally.kinds?.queries.commands ?? 0);
       return tally;
     };
-    return Object.assign(counting, send.prepare && { prepare: send.prepare });
+    return Object.assign(counting, send);
   });
   const finish = async (): Promise<void> => {
     if (!use.audit) return;

@@ -2,22 +2,33 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
+import type { Answered, LoadGenerator } from "./generator.ts";
 
-/** Status of all nodes at one time, on the clock of `performance.now`. */
-export type Sample = { readonly atMs: number; readonly statuses: readonly NodeStatus[] };
+/** Status of all nodes, and the answers of each generator, at one time on the clock of `performance.now`. */
+export type Sample = {
+  readonly atMs: number;
+  readonly statuses: readonly NodeStatus[];
+  readonly answered?: readonly Answered[];
+};
 
 type Watch = { readonly stop: () => void; readonly samples: Promise<Sample[]> };
 
 /** Resolves after the first sample, so that it precedes the load. Then samples every `everyMs` until stopped, and once more at the end. */
-export async function watchNodes(cluster: BenchCluster, everyMs: number): Promise<Watch> {
+export async function watchNodes(
+  cluster: BenchCluster & { readonly generators?: readonly LoadGenerator[] },
+  everyMs: number,
+): Promise<Watch> {
   const over = new AbortController();
   const samples: Sample[] = [];
   /** Returns when the next sample is due. */
   const addSample = async (): Promise<number> => {
     const startedAt = performance.now();
     // If a node is too busy to answer in time, the samples have a gap.
-    const statuses = await cluster.statuses().catch(() => undefined);
-    if (statuses !== undefined) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses });
+    const counts = (cluster.generators ?? [])
+      .map((generator) => generator.answered?.())
+      .filter((count) => count !== undefined);
+    const [statuses, answered] = await Promise.all([cluster.statuses(), Promise.all(counts)]).catch(() => []);
+    if (statuses && answered) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses, answered });
     return startedAt + everyMs;
   };
   const watch = async (firstDueAt: number): Promise<Sample[]> => {

@@ -29,6 +29,7 @@ import {
 } from "./money-accounts.ts";
 import { ownCommands, type Query, setUpOwn } from "./own-workload.ts";
 import type { Random } from "./random.ts";
+import type { OnPart } from "./request-kinds.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 
 export type Workload = {
@@ -56,12 +57,13 @@ export type Sender = { readonly client: JunoClient; readonly owner: string };
 export type Driver = {
   readonly workload: Workload;
   readonly senders: readonly Sender[];
-  /** Sends `count` commands in one message, with the key of this number modulo the keys. Rejects if one is refused. */
-  readonly send: (key: number, count: number) => Promise<void>;
+  /**
+   * Sends `count` commands in one message, with the key of this number modulo the keys. Rejects if one is refused.
+   * Only a load that may mix commands and queries calls `onPart`.
+   */
+  readonly send: (key: number, count: number, onPart?: OnPart) => Promise<void>;
   /** The next command of a key, for a caller that signs it. */
   readonly next: (key: number) => Uint8Array | Promise<Uint8Array>;
-  /** How many queries a mixed load has sent so far. */
-  readonly queries?: () => number;
 };
 
 export type DriverOptions = {
@@ -224,17 +226,20 @@ function ownDriver(
   requestOf: (key: number) => Promise<Uint8Array | Query>,
 ): Driver {
   const ledgers = senders.map(({ client }) => ledgerOf(client));
-  let queries = 0;
   const ask = async (key: number, { module, query }: Query): Promise<void> => {
-    queries++;
     const { ok, text } = await at(ledgers, key).query(module, query);
     if (!ok) throw new Error(`a query was refused: ${text}`);
   };
-  const send: Driver["send"] = async (key, count) => {
+  const send: Driver["send"] = async (key, count, onPart) => {
     const requests = await Promise.all(Array.from({ length: count }, () => requestOf(key)));
     const payloads = requests.filter((request) => request instanceof Uint8Array);
     const answers = requests.filter((request) => "query" in request).map((query) => ask(key, query));
-    if (payloads.length > 0) answers.push(sendPayloads(at(senders, key).client, payloads));
+    for (const answered of answers) onPart?.("queries", 1, answered);
+    if (payloads.length > 0) {
+      const answered = sendPayloads(at(senders, key).client, payloads);
+      answers.push(answered);
+      onPart?.("commands", payloads.length, answered);
+    }
     await Promise.all(answers).catch((error: Error) => {
       throw new Error(`${workload.name}: ${error.message}`);
     });
@@ -244,7 +249,7 @@ function ownDriver(
     if (request instanceof Uint8Array) return request;
     throw new Error(`${workload.name}: queries cannot be signed beforehand; use --only cluster`);
   };
-  return { workload, senders, next, send, queries: () => queries };
+  return { workload, senders, next, send };
 }
 
 /** Creates the two accounts that the demo transfers between, with money for days of transfers. */

@@ -11,7 +11,7 @@ import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
 import { byThread } from "../../bench/harness/thread-times.ts";
-import { demoOf, demoPayload } from "../../bench/harness/workloads.ts";
+import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { summarize } from "../../bench/report/series.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
@@ -130,6 +130,31 @@ test("generators send exactly the commands of a steady rate that they cannot sha
   const generators = Array.from({ length: 4 }, () => generatorOf(driver, signal));
   for (const rate of [3, 10])
     t.like(await measureFlood({ generators, signal, cpuMs: async () => 0 }, { rate, seconds: 1 }), { commands: rate });
+});
+
+test("queries and commands of a mixed load are counted and timed separately, over all generators", async (t) => {
+  const commandMs = 200;
+  const mixedDriver = (): Driver => {
+    let sent = 0;
+    const send: Driver["send"] = (_, count, onPart) => {
+      const isQuery = sent++ % 5 > 0;
+      const answered = isQuery ? Promise.resolve() : sleep(commandMs + 2);
+      onPart?.(isQuery ? "queries" : "commands", count, answered);
+      return answered;
+    };
+    return { workload: demoOf(2), senders: [], next: () => demoPayload, send };
+  };
+  const { signal } = new AbortController();
+  const generators = [generatorOf(mixedDriver(), signal), generatorOf(mixedDriver(), signal)];
+  for (const offer of [
+    { batched: false, open: 4, count: 20 },
+    { rate: 20, seconds: 1 },
+  ]) {
+    const { kinds } = await measureFlood({ generators, signal, cpuMs: async () => 0 }, offer);
+    t.like(kinds, { commands: { commands: 4 }, queries: { commands: 16 } });
+    t.true(Number(kinds?.commands.p50Ms) >= commandMs - 10);
+  }
+  t.deepEqual(await generators[0]?.answered?.(), { all: 10, commands: 2, queries: 8 }, "of the flood");
 });
 
 test("speed-ups are over the fewest cores, and the busiest serial thread sets the ceiling", (t) => {

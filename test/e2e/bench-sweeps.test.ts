@@ -6,7 +6,7 @@ import { readRun } from "../../bench/compare.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
 import { sampleRun } from "../bench/sample-run.ts";
-import { leftNothing, measured } from "./bench-measured.ts";
+import { isNear, leftNothing, measured } from "./bench-measured.ts";
 import { type BenchFolders, benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";
 
@@ -74,6 +74,32 @@ test.serial("each generator thread sends with its own keys, and a failure in one
   t.is(code, 1);
   t.regex(stderr, /^flood: load\.mjs: next: keys 1 on a worker \(line 6\)$/m);
   leftNothing(t, folders);
+});
+
+test.serial("a flood's picture has the table's answers, and a mixed load has figures for each kind", async (t) => {
+  const folders = benchFolders(t);
+  const file = join(folders.temporary, "..", "mixed.mjs");
+  const query = `{ module: "demo/juno", query: "1" }`;
+  writeFileSync(
+    file,
+    `export const next = ({ number }) => number % 4 ? ${query} : "CreateAccount A" + crypto.randomUUID().slice(-12);`,
+  );
+  const line = `flood -n 1 --quick --commands 40 --keys 1 --open 2 --audit --workload ${file}`;
+  const { rows, samples } = await measured(t, line, { folders });
+  t.is(oneOf(rows, "share of queries"), 75);
+  isNear(t, oneOf(rows, "throughput of queries"), 0.75 * oneOf(rows, "throughput"));
+  isNear(t, oneOf(rows, "throughput of commands"), 0.25 * oneOf(rows, "throughput"));
+  for (const kind of ["commands", "queries"]) t.true(oneOf(rows, `latency p50 of ${kind}`) > 0);
+  for (const [series, count] of Object.entries({ all: 40, commands: 10, queries: 30 })) {
+    const rates = rowsOf(samples, "throughput", series);
+    // The samples' clock has whole milliseconds.
+    const answered = (errorMs: number) =>
+      rates.reduce(
+        (sum, { x, value }, i) => sum + (value * (Number(x) - Number(rates[i - 1]?.x ?? 0) + errorMs)) / 1000,
+        0,
+      );
+    t.true(answered(-1) <= count && count <= answered(1), `${series}: ${answered(0)} of ${count}`);
+  }
 });
 
 test.serial("a workload's wrong syntax and its missing await get one line, and leave nothing", async (t) => {

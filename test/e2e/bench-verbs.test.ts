@@ -136,15 +136,13 @@ test.serial("flood", async (t) => {
   t.true(oneOf(rows, "throughput") > 0 && oneOf(rows, "latency p50") <= oneOf(rows, "latency p99"));
   const memory = rowsOf(samples, "memory", "largest node");
   t.is(oneOf(rows, "greatest memory of a node"), Math.max(...memory.map(({ value }) => value)));
-  // All samples together commit the flood. Their clock has whole milliseconds.
+  // All samples together have the flood. Their clock has whole milliseconds.
   const times = memory.map(({ x }) => Number(x));
   const committed = (errorMs: number) =>
     samples
       .filter(({ metric }) => metric === "throughput")
       .reduce((sum, { x, value }, at) => sum + (value * (Number(x) - (times[at] ?? 0) + errorMs)) / 1000, 0);
-  // The validator adds at most one report in each second.
-  const reportsMax = 2 + Math.ceil(((times.at(-1) ?? 0) - (times[0] ?? 0)) / 1000);
-  t.true(committed(-1) <= 500 + reportsMax && committed(1) >= 500, `${committed(0)} of 500 committed`);
+  t.true(committed(-1) <= 500 && committed(1) >= 500, `${committed(0)} of 500 committed`);
 });
 
 test.serial("latency", async (t) => {
