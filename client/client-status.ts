@@ -25,6 +25,8 @@ export type ClientStatus = {
   readonly waiting: number;
   /** Commands that were sent again. */
   readonly repeated: number;
+  /** Commands that worker threads have signed. */
+  readonly signedOnThreads?: number;
   /** Rounds of repeats since the last agreement: above 0, the cluster does not answer. */
   readonly silentRounds: number;
   /** Why the cluster accepts no commands now; "" if it does. */
@@ -33,7 +35,7 @@ export type ClientStatus = {
   readonly rejected: Readonly<Record<string, number>>;
 };
 
-export function statusOf({ links, core }: Session): ClientStatus {
+export function statusOf({ links, core, config }: Session): ClientStatus {
   const { matching, retry, preference, pump, repeated } = core;
   return {
     validators: [...links.stats()].map(([id, { connected, lastFailure, queuedBytes }]) => ({
@@ -48,6 +50,7 @@ export function statusOf({ links, core }: Session): ClientStatus {
     inFlight: matching.pending.requests.size,
     waiting: pump.queue.size,
     repeated,
+    signedOnThreads: config.signer?.signedOnThreads() ?? 0,
     silentRounds: retry.silentRounds,
     readOnly: newestOf(core).configuration.readOnly,
     rejected: Object.fromEntries(matching.rejected),

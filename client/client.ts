@@ -23,11 +23,14 @@
  */
 
 import { checkMs } from "../config/links.ts";
+import { signingThreads } from "../config/processors.ts";
+import { countOnThisMachine } from "../config/this-machine.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { publicKeyOf } from "../pools/public-key.ts";
 import { type Curve, loadCurve, saltedSigner } from "../pools/salted-signer.ts";
 import { sha256 } from "../pools/sha256.ts";
+import { openSignerPool, type SignerPool } from "../pools/signer-pool.ts";
 import type { OutsideKey } from "../pools/signing-key.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
@@ -42,6 +45,7 @@ import { faultyMax } from "../wire/quorum.ts";
 import { type Checked, type ClientId, type Digest, type Genesis, type NodeId, sameBytes } from "../wire/types.ts";
 import { urlsOf } from "./addresses.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
+import { signersWith } from "./core/drafts.ts";
 import { createIdentity, type Identity } from "./core/identity.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
 import { stuckMs } from "./core/spare-nodes.ts";
@@ -78,6 +82,11 @@ export type ConnectOptions = {
   /** Default: `simd`. */
   readonly engine?: EngineName | undefined;
   readonly limits?: Partial<Limits> | undefined;
+  /**
+   * The most worker threads that sign large jobs; with 0, the caller's thread signs everything. The clients of a process share them.
+   * Default: up to 3, if the nodes on this machine leave processors free.
+   */
+  readonly signingThreads?: number | undefined;
   /**
    * The newest configuration that this client has verified, to begin with; without it, that of the genesis. `onChange` gets each newer
    * one that f+1 of its validators confirm, to be stored: while a client knows only an old configuration, stolen keys of removed validators can deceive it.
@@ -196,6 +205,7 @@ const connectNames: Names = {
     tls: object,
     engine: kinds.text,
     limits: object,
+    signingThreads: number,
     configuration: object,
   } satisfies Record<keyof ConnectOptions, Fits>,
 };
@@ -231,13 +241,17 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
   return connectWith(options, (curve) => ({
     publicKey: publicKeyOf(secretSeed),
     sign: saltedSigner(curve, secretSeed),
+    secretSeed,
   }));
 }
+
+/** Other threads can sign only if the seed is in this process. */
+type ClientKey = OutsideKey & { readonly secretSeed?: Uint8Array };
 
 /** Like `connect`, for a key that may be outside of this process. Its signatures need not be salted, so such a client only reads. */
 export async function connectWith(
   given: Omit<ConnectOptions, "secretSeed">,
-  keyOf: (curve: Curve) => OutsideKey,
+  keyOf: (curve: Curve) => ClientKey,
 ): Promise<JunoClient> {
   const warnings = [...checkOptions(given, connectNames), ...checkOptions(given.limits, limitNames, "limits.")];
   const cluster = clusterIdOf(sha256, given.genesis);
@@ -248,7 +262,8 @@ export async function connectWith(
   const client = options.client as ClientId;
   const key = keyOf(curve);
   const identity = createIdentity(cluster, client, sha256, key.sign);
-  const session = openSession(sessionConfigOf(options, { cluster, client, verify: engine.verify }, identity));
+  const members = { cluster, client, verify: engine.verify };
+  const session = openSession(sessionConfigOf(options, members, identity, signerOf(options, key)));
   const { pending } = session.core;
   let lastReceipt: Promise<unknown> = Promise.resolve();
   const close = () => closeSession(session);
@@ -316,10 +331,23 @@ export async function connectWith(
 let lastCopied: { readonly cluster: Digest; readonly genesis: Genesis } | undefined;
 
 function copyOfOptions(given: Omit<ConnectOptions, "secretSeed">, cluster: Digest): Omit<ConnectOptions, "secretSeed"> {
-  const { genesis, client, urls, trust, tls, engine, limits, configuration } = given;
+  const { genesis, client, urls, trust, tls, engine, limits, signingThreads, configuration } = given;
   if (lastCopied === undefined || !sameBytes(lastCopied.cluster, cluster))
     lastCopied = { cluster, genesis: copyOf(genesis) };
-  return { ...copyOf({ client, urls, trust, tls, engine, limits, configuration }), genesis: lastCopied.genesis };
+  return {
+    ...copyOf({ client, urls, trust, tls, engine, limits, signingThreads, configuration }),
+    genesis: lastCopied.genesis,
+  };
+}
+
+function signerOf(
+  options: Omit<ConnectOptions, "secretSeed">,
+  { sign, secretSeed }: ClientKey,
+): SignerPool | undefined {
+  const threads = options.signingThreads ?? signingThreads(countOnThisMachine(options.urls));
+  if (!Number.isInteger(threads) || threads < 0 || threads > 64)
+    throw new RangeError(`signingThreads must be a whole number from 0 to 64; is ${threads}`);
+  return threads === 0 || secretSeed === undefined ? undefined : openSignerPool({ sign, secretSeed, threads });
 }
 
 /** Throws one line if too few validators are listed. */
@@ -327,6 +355,7 @@ function sessionConfigOf(
   options: Omit<ConnectOptions, "secretSeed">,
   members: Pick<Config, "cluster" | "client" | "verify">,
   identity: Identity,
+  signer: SignerPool | undefined,
 ): SessionConfig {
   const inForce = options.configuration?.newest ?? inForceAtFirst(options.genesis, members.cluster);
   const trust = options.trust as NodeId | undefined;
@@ -340,13 +369,14 @@ function sessionConfigOf(
       ...{ ...members, hash: sha256, roots, inForce, trust },
       limits: { ...limitsDefault, ...options.limits },
       greeting: (node) => identity.hello(helloIdOf("paths", node)),
-      key: { identity, clockMicros },
+      key: { identity, clockMicros, signers: signer && signersWith(signer.threads) },
       poll: { checks: checksFor(members.cluster), ask: identity.askConfiguration },
     },
     urlsOf: (configuration) => urlsOf(configuration, given, trust),
     given,
     tls: options.tls,
     hello: identity.hello,
+    signer,
     onConfirmed: options.configuration?.onChange,
   };
 }

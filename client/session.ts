@@ -9,6 +9,7 @@
  */
 
 import { type Links, openLinks } from "../config/links.ts";
+import type { SignerPool } from "../pools/signer-pool.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { runSoon } from "../transport/turn.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
@@ -30,6 +31,8 @@ export type SessionConfig = {
   readonly tls: TlsOptions | undefined;
   /** The first frame on each connection. */
   readonly hello: (node: NodeId) => Uint8Array;
+  /** Carries out the effect `sign`, and is closed with the session. */
+  readonly signer?: SignerPool | undefined;
   /** Sees each connection that opens or closes, and each frame, before the core does. */
   readonly onLink?: (event: Extract<Event, { readonly node: NodeId }>) => void;
   readonly onConfigured?: (proof: ConfigurationProof) => void;
@@ -143,7 +146,7 @@ export function closeSession(session: Session, reason: Error = new Error("the cl
     ticker = undefined;
   }
   cancelAll(session, reason);
-  session.closing ??= session.links.close(0);
+  session.closing ??= Promise.all([session.links.close(0), session.config.signer?.close()]).then(() => undefined);
   return session.closing;
 }
 
@@ -180,7 +183,7 @@ export function dispatch(session: Session, event: Event): void {
     for (const next of events) {
       const effects = step(core, next, performance.now());
       for (const effect of effects) carryOut(session, effect);
-      if (next.kind === "woken") record(session, effects);
+      if (next.kind === "woken" || next.kind === "signed" || next.kind === "cancel") record(session, effects);
     }
   } finally {
     // Setting the length would free the array's memory for each event.
@@ -205,6 +208,12 @@ function carryOut(session: Session, effect: Effect): void {
       // A timer may fire up to a millisecond early by the core's clock.
       setTimeout(() => dispatch(session, { kind: "alarm" }), effect.ms + 1);
       return;
+    case "sign": {
+      const { draft } = effect;
+      const envelopes = draft.commands.map(({ envelope }) => envelope);
+      config.signer?.sign(envelopes, (seals) => dispatch(session, { kind: "signed", draft, seals }));
+      return;
+    }
     case "record":
       return;
     case "ended":

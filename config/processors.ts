@@ -1,4 +1,5 @@
-/** How many processors a node plans its threads for. */
+/** How many processors and how much memory a node or a client plans its threads for. */
+import { totalmem } from "node:os";
 import { availableProcessors } from "./available-processors.ts";
 
 /** Each thread has its own code and heap: with this much for each processor, the threads of a flooded node fit. */
@@ -13,6 +14,19 @@ export function usableProcessors(
   bytesMax: number = process.constrainedMemory(),
 ): number {
   return bytesMax === 0 ? processors : Math.max(1, Math.min(processors, Math.floor(bytesMax / bytesPerProcessor)));
+}
+
+/** The memory of this machine, or its container's limit. */
+export function usableBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+}
+
+/** Signing is two thirds of a client's work, so its own thread cannot keep more threads busy. */
+const signingThreadsMax = 3;
+
+/** The threads on which a client signs large jobs: half of the processors that the nodes of its machine leave free. */
+export function signingThreads(nodesHere: number, processors: number = usableProcessors()): number {
+  return Math.max(0, Math.min(signingThreadsMax, Math.floor((processors - nodesHere) / 2)));
 }
 
 /** The verifying threads of each of so many nodes, which share half of the processors. */

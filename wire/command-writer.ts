@@ -7,13 +7,22 @@ import { bytesFieldBytes, numberFieldBytes, putBytes, putNumber, putVarint, vari
 import { signedPrefix } from "./signed-prefix.ts";
 import type { ClientId, Digest, RequestId } from "./types.ts";
 
-const signatureBytes = 64;
+export const signatureBytes = 64;
 
 /** Returns a function that encodes and signs one command; `sign` signs with the client's key. */
 export function commandWriter(
   cluster: Digest,
   client: ClientId,
   sign: (message: Uint8Array) => Uint8Array,
+): (request: RequestId, payload: Uint8Array) => Uint8Array {
+  const draft = draftWriter(cluster, client);
+  return (request, payload) => signDraft(draft(request, payload), sign);
+}
+
+/** Returns a function that encodes a draft: a whole command whose signature is still zero. */
+export function draftWriter(
+  cluster: Digest,
+  client: ClientId,
 ): (request: RequestId, payload: Uint8Array) => Uint8Array {
   const prefix = signedPrefix("command", cluster);
   return (request, payload) => {
@@ -30,8 +39,17 @@ export function commandWriter(
     at = putNumber(envelope, at, clientTag, client);
     at = putNumber(envelope, at, requestTag, request);
     at = putBytes(envelope, at, payloadTag, payload);
-    const signature = sign(envelope.subarray(signedStart, at));
-    putBytes(envelope, at, signatureTag, signature);
+    envelope[at] = signatureTag;
+    envelope[at + 1] = signatureBytes;
     return envelope;
   };
+}
+
+/** Writes the signature into the last bytes of a draft, and returns the same array. */
+export function signDraft(draft: Uint8Array, sign: (message: Uint8Array) => Uint8Array): Uint8Array {
+  let signedStart = 2;
+  while ((draft[signedStart - 1] ?? 0) >= 0x80) signedStart++;
+  const signatureStart = draft.length - signatureBytes;
+  draft.set(sign(draft.subarray(signedStart, signatureStart - 2)), signatureStart);
+  return draft;
 }

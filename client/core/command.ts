@@ -1,9 +1,9 @@
 /**
  * A command and its job. A command goes through these states, and a refusal ends only that command:
  *
- *   unsigned -> signed -> sent -> agreed, old or readOnly
- *       ^                   |
- *       +------ void -------+     after too many lost numbers, or without the key, `void` is an end too
+ *   unsigned -> drafted -> signed -> sent -> agreed, old or readOnly
+ *       ^                              |
+ *       +------------ void ------------+     after too many lost numbers, or without the key, `void` is an end too
  */
 import type { RequestId } from "../../wire/types.ts";
 
@@ -15,8 +15,11 @@ export type Command = {
   lost: number;
   state:
     | { readonly kind: "unsigned"; readonly payload: Uint8Array }
-    /** `signed` waits until its record is durable, or until no other command under way has its number. */
-    | { readonly kind: "signed" | "sent"; readonly request: RequestId; readonly envelope: Uint8Array };
+    /**
+     * `drafted` has its number, and waits for its signature or an earlier command's. `signed` waits until its record is durable, or until
+     * no other command under way has its number.
+     */
+    | { readonly kind: "drafted" | "signed" | "sent"; readonly request: RequestId; readonly envelope: Uint8Array };
 };
 
 /** A command that has its number and signature. */

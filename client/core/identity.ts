@@ -1,6 +1,6 @@
 /** Signs a client's messages: hellos, commands, batches and queries. */
 import type { Hash } from "../../wire/chain.ts";
-import { commandWriter } from "../../wire/command-writer.ts";
+import { draftWriter, signDraft } from "../../wire/command-writer.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId, Digest, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
@@ -9,6 +9,9 @@ export type Identity = {
   readonly hello: (node: NodeId) => Uint8Array;
   /** One signed command: these bytes are sent, logged and kept forever. */
   readonly command: (request: RequestId, payload: Uint8Array) => Uint8Array;
+  /** The same bytes without the signature, which `sign` then writes into them. */
+  readonly draft: (request: RequestId, payload: Uint8Array) => Uint8Array;
+  readonly sign: (draft: Uint8Array) => void;
   /** Reads such a command; throws if it is another client's. */
   readonly read: (command: Uint8Array) => { readonly request: RequestId; readonly payload: Uint8Array };
   /** A frame of signed commands, with its own signature. */
@@ -31,9 +34,12 @@ export function createIdentity(
   sign: (message: Uint8Array) => Uint8Array,
 ): Identity {
   const sealed = (body: Body): Uint8Array => seal(hash, body.$case, encodeSigned(cluster, client, body), sign);
+  const draft = draftWriter(cluster, client);
   return {
     hello: (node) => sealed({ $case: "hello", value: { client, node } }),
-    command: commandWriter(cluster, client, sign),
+    command: (request, payload) => signDraft(draft(request, payload), sign),
+    draft,
+    sign: (unsigned) => void signDraft(unsigned, sign),
     read: (command) => {
       const opened = open(command, cluster);
       if (opened.ok && opened.value.body.$case === "command" && opened.value.body.value.client === client) {

@@ -180,6 +180,7 @@ function addResult(
   row: number,
 ): Agreement | undefined {
   const { hash, keepsAnswers } = matching.config;
+  if (request.isDraft) return undefined;
   request.leaf ??= leafHash(hash, request.command);
   const result = (request.isShort ? shortClaimIn : claimIn)(answer, row, request.leaf);
   if (result === undefined) return undefined;

@@ -32,7 +32,9 @@ export type Request = {
   readonly command: Uint8Array;
   /** Its result is wanted without rows and events. */
   readonly isShort: boolean;
-  /** Its leaf hash, from the first answer on. */
+  /** The envelope may still lack its signature. No answer can be for it yet, and its hash would be wrong. */
+  isDraft: boolean;
+  /** Its leaf hash, from the first answer on at the latest. */
   leaf: Digest | undefined;
   /** Milliseconds on the caller's clock. */
   readonly firstSentAt: number;
@@ -88,6 +90,7 @@ export function addRequest(
   command: Uint8Array,
   now: number,
   isShort = false,
+  isDraft = false,
 ): void {
   if (request <= pending.lastRequest) throw new Error(`request ${request} after ${pending.lastRequest}`);
   pending.lastRequest = request;
@@ -95,6 +98,7 @@ export function addRequest(
   pending.requests.set(request, {
     command,
     isShort,
+    isDraft,
     leaf: undefined,
     firstSentAt: now,
     lastSentAt: now,

@@ -2,6 +2,7 @@
 import type { InForce } from "../../wire/configuration.ts";
 import type { ConfigurationProof, NodeId, RequestId } from "../../wire/types.ts";
 import type { Job, SignedCommand } from "./command.ts";
+import type { Draft } from "./drafts.ts";
 import type { Agreement } from "./matching.ts";
 import type { Answer, Query } from "./queries.ts";
 
@@ -20,6 +21,8 @@ export type Event =
   | { readonly kind: "start"; readonly job: Job }
   /** Sends commands that were signed before, by this client or by another. The job has no payloads. */
   | { readonly kind: "carry"; readonly job: Job; readonly commands: readonly SignedCommand[] }
+  /** The answer to the effect `sign`, in any order: the result of `sealDrafts`. */
+  | { readonly kind: "signed"; readonly draft: Draft; readonly seals: Uint8Array }
   /** The answer to the effect `record`, once the record is durable. */
   | { readonly kind: "recorded"; readonly job: Job; readonly commands: readonly SignedCommand[] }
   | { readonly kind: "cancel"; readonly job: Job }
@@ -37,6 +40,8 @@ export type Effect =
   | { readonly kind: "wake"; readonly isUrgent: boolean }
   /** Asks for `alarm` after this time, which is shorter than a tick. */
   | { readonly kind: "alarm"; readonly ms: number }
+  /** Asks for the signatures of the draft's envelopes, which must not leave the process. */
+  | { readonly kind: "sign"; readonly draft: Draft }
   | { readonly kind: "record"; readonly job: Job; readonly commands: readonly SignedCommand[] }
   /** A command has its result, or its last refusal. */
   | { readonly kind: "ended"; readonly job: Job; readonly position: number; readonly agreement: Agreement }

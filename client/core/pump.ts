@@ -9,6 +9,7 @@ import { maySignAgain } from "../../wire/claim.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import { type Command, type Job, readPayload, type SignedCommand } from "./command.ts";
+import { addDraft, type Draft, dropDrafts, isSignerBusy, type Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import type { Agreement } from "./matching.ts";
 import { type Numbering, renewNumbers, renewNumbersAfterRest } from "./numbering.ts";
@@ -19,7 +20,11 @@ import { type Retry, startSilence } from "./retry.ts";
 import { batchCommandsMax, type Chunk, sendFirst, sendSigned } from "./send-in-order.ts";
 
 /** The parts of a client that has its key. */
-export type Signing = { readonly identity: Identity; readonly numbering: Numbering };
+export type Signing = {
+  readonly identity: Identity;
+  readonly numbering: Numbering;
+  readonly signers: Signers | undefined;
+};
 
 type PumpParts = {
   readonly pending: Pending;
@@ -37,6 +42,8 @@ export type Pump = PumpParts & {
   readonly numbered: Map<RequestId, Command>;
   /** Carried commands that wait because a command under way has the same number. */
   blocked: Command[];
+  /** Numbered commands that wait for signatures, in the order of their numbers. */
+  drafts: Draft[];
   /** Signed commands that have not left yet, in the order of their numbers. */
   readonly chunks: Chunk[];
   /** The present connection to each node has carried all commands under way up to this number. */
@@ -57,6 +64,7 @@ export function createPump(parts: PumpParts): Pump {
     queue: new Set(),
     numbered: new Map(),
     blocked: [],
+    drafts: [],
     chunks: [],
     sentUpTo: new Map(),
     newestSent: 0,
@@ -121,12 +129,11 @@ export function takeTurn(pump: Pump, now: number): void {
   let commands = 0;
   // Many jobs have a single command. Together they cost one write, and making records durable only once.
   for (const job of queue) {
-    if (commands >= singlesPerTurn || !hasRoom(pump, job)) break;
+    if (commands >= singlesPerTurn || !hasRoom(pump, job) || isSignerBusy(pump)) break;
     try {
-      const signed = signChunk(pump, signing, job, now);
-      pump.chunks.push({ job, commands: signed, isReady: !job.isRecorded });
-      if (job.isRecorded) pump.emit({ kind: "record", job, commands: signed });
-      commands += signed.length;
+      const drafted = draftChunk(pump, signing, job, now);
+      addDraft(pump, signing, job, drafted);
+      commands += drafted.length;
       if (job.unsigned.length > 0 && !job.isStream) break;
       queue.delete(job);
       if (job.unsigned.length > 0) queue.add(job);
@@ -154,28 +161,28 @@ function hasRoom({ pending }: Pump, job: Job): boolean {
 }
 
 /** Gives the job's next commands their numbers, and counts them as under way. */
-function signChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now: number): SignedCommand[] {
+function draftChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now: number): SignedCommand[] {
   const { pending, retry, numbered } = pump;
   // Recording commands takes as long again as signing them, and the caller has other work too.
   const countMax = job.batched && !job.isRecorded ? batchCommandsMax : singlesPerTurn;
-  const signed: SignedCommand[] = [];
+  const drafted: SignedCommand[] = [];
   let bytes = 0;
   for (let command = job.unsigned[0]; command?.state.kind === "unsigned"; command = job.unsigned[0]) {
     const reserve = reserveOf(job);
-    const isFull = signed.length === countMax || roomFor(pending, reserve) < 1 || bytes + reserve > batchBytesMax;
-    if (signed.length > 0 && isFull) break;
+    const isFull = drafted.length === countMax || roomFor(pending, reserve) < 1 || bytes + reserve > batchBytesMax;
+    if (drafted.length > 0 && isFull) break;
     job.unsigned.shift();
     if (job.unsigned.length === 0) readPayload(job);
     if (pending.requests.size === 0) startSilence(retry, now);
     const request = numberFor(pending, numbering.usedByCommands, numbering.clockMicros());
-    const envelope = identity.command(request, command.state.payload);
-    addRequest(pending, request, envelope, now, job.isShort);
+    const envelope = identity.draft(request, command.state.payload);
+    addRequest(pending, request, envelope, now, job.isShort, true);
     numbered.set(request, command);
-    command.state = { kind: "signed", request, envelope };
-    signed.push({ position: command.position, request, envelope });
+    command.state = { kind: "drafted", request, envelope };
+    drafted.push({ position: command.position, request, envelope });
     bytes += envelope.length;
   }
-  return signed;
+  return drafted;
 }
 
 /** Ends the command of an agreement, or lets it wait for a new number. */
@@ -210,7 +217,7 @@ export function cancelJob(pump: Pump, job: Job, error?: unknown): void {
   for (const command of job.open) {
     if (command.state.kind === "unsigned") continue;
     const { request } = command.state;
-    requests.push(request);
+    if (command.state.kind !== "drafted") requests.push(request);
     if (numbered.get(request) !== command) continue;
     numbered.delete(request);
     dropRequest(pending, request);
@@ -218,5 +225,6 @@ export function cancelJob(pump: Pump, job: Job, error?: unknown): void {
   job.open.clear();
   queue.delete(job);
   pump.blocked = pump.blocked.filter((command) => command.job !== job);
+  dropDrafts(pump, job);
   emit({ kind: "finished", job, isComplete: false, requests, error });
 }

@@ -6,6 +6,7 @@ import { faultyMax } from "../../wire/quorum.ts";
 import { signedPrefix } from "../../wire/signed-prefix.ts";
 import type { Configuration, LogIndex, NodeId } from "../../wire/types.ts";
 import { createLengthWish, type LengthWish } from "./answer-length.ts";
+import type { Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import { createMatching, type Matching, type MatchingConfig } from "./matching.ts";
 import { createNumbering } from "./numbering.ts";
@@ -37,7 +38,11 @@ export type Config = Omit<MatchingConfig, "validators"> & {
   /** The HELLO that asks a node for this client's answers. */
   readonly greeting: (node: NodeId) => Uint8Array;
   /** Without it, the client only carries commands that others have signed. `clockMicros` is the time since 1970. */
-  readonly key?: { readonly identity: Identity; readonly clockMicros: () => number };
+  readonly key?: {
+    readonly identity: Identity;
+    readonly clockMicros: () => number;
+    readonly signers?: Signers | undefined;
+  };
   /** Without it, the client keeps its first configuration. */
   readonly poll?: { readonly checks: ChangeChecks; readonly ask: (node: NodeId, from: LogIndex) => Uint8Array };
 };
@@ -90,6 +95,7 @@ export function createState(config: Config): State {
   const { connected } = preference;
   const signing = key && {
     identity: key.identity,
+    signers: key.signers,
     numbering: createNumbering({
       validators,
       connected,

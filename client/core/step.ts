@@ -15,6 +15,7 @@ import { helloIdOfLength } from "../../wire/short-answers.ts";
 import { beginsWith } from "../../wire/signed-prefix.ts";
 import { type NodeId, sameBytes } from "../../wire/types.ts";
 import { addJob, updateWish } from "./answer-length.ts";
+import { addSeals } from "./drafts.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
 import { addNumberSource, countAnswer, endNumberingGrace, finishNumbering } from "./numbering.ts";
 import { countNotice } from "./other-cluster.ts";
@@ -92,12 +93,19 @@ function handle(state: State, event: Event, now: number): void {
       chooseLength(state, now);
       carryCommands(pump, event.job, event.commands, now);
       return;
+    case "signed":
+      addSeals(pump, event.draft, event.seals);
+      sendSigned(pump);
+      resumePump(pump, now);
+      return;
     case "recorded":
       markRecorded(pump, event.commands);
       sendSigned(pump);
       return;
     case "cancel":
       if (event.job.open.size > 0) cancelJob(pump, event.job);
+      // Other jobs' commands may have waited for its signatures.
+      sendSigned(pump);
       resumePump(pump, now);
       return;
     case "ask":

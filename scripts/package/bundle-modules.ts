@@ -33,10 +33,10 @@ export function filesIn(root: string, folders: readonly string[], name: RegExp):
     .sort();
 }
 
-/** The modules with which the threads of nodes and gateways begin. */
+/** The modules with which the threads of nodes, gateways and clients begin. */
 export function threadEntries(root: string): string[] {
   const own = filesIn(root, ["cluster", "gateway"], /-thread\.ts$/);
-  return [...own, "pools/verify-worker.ts", "node_modules/piscina/dist/worker.js"];
+  return [...own, "pools/verify-worker.ts", "pools/sign-worker.ts", "node_modules/piscina/dist/worker.js"];
 }
 
 /** The name of an entry's file in `outdir`. */

@@ -17,6 +17,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { serialize } from "node:v8";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
@@ -24,6 +25,7 @@ import { tooOldNode } from "../../client/node-version.ts";
 import { checkApplication } from "../../cluster/check-application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
+import { startTestCluster, testClient } from "../client/test-cluster.ts";
 import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { findProgram } from "../find-program.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
@@ -207,6 +209,31 @@ connect("juno-data/client1/config.toml").then(async (ledger) => {
     await build({ stdin: { contents, resolveDir: folder }, bundle: true, platform: "node", format, outfile });
     const { stdout } = await execute(process.execPath, [outfile], { cwd: reader.folder, env, timeout: 120_000 });
     t.is(stdout, `Created Account: "${format}"\n`);
+  });
+}
+
+for (const format of [undefined, "esm", "cjs"] as const) {
+  const title = format
+    ? `signs a large job on its own thread when bundled as ${format}`
+    : "signs a large job on worker threads";
+  test.serial(title, async (t) => {
+    const { genesis, urls, clientKey, close } = await startTestCluster(["honest"]);
+    t.teardown(close);
+    const options = { genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, signingThreads: 1 };
+    const contents = `import { connect } from "juno-bft";
+import { deserialize } from "node:v8";
+connect(deserialize(Buffer.from("${serialize(options).toString("base64")}", "base64"))).then(async (ledger) => {
+  let results;
+  do results = await ledger.sendAll(Array(1100).fill("ObserveAccounts"));
+  while (${format === undefined} && ledger.status().signedOnThreads === 0);
+  console.log(results.filter(({ ok }) => ok).length, ledger.status().signedOnThreads > 0);
+  await ledger.close();
+});`;
+    const outfile = join(folder, format ? "bundled" : "", format === "cjs" ? "large.cjs" : "large.mjs");
+    if (format === undefined) writeFileSync(outfile, contents);
+    else await build({ stdin: { contents, resolveDir: folder }, bundle: true, platform: "node", format, outfile });
+    const { stdout, stderr } = await execute(process.execPath, [outfile], { env, timeout: 120_000 });
+    t.deepEqual([stdout, stderr], [`1100 ${format === undefined}\n`, ""]);
   });
 }
 

@@ -136,6 +136,10 @@ function addClient(traffic: State, id: ClientId, connection: number): void {
     readsPaths: id % 3 !== 2,
     followsMembers: options.changeEveryMs > 0,
     recordMs: options.clientRestartEveryMs > 0 ? () => choose.next() * recordMsMax : undefined,
+    signers:
+      options.signMsMax > 0
+        ? { commandsMin: 2, draftsMax: 3, signMs: () => choose.next() * options.signMsMax }
+        : undefined,
     transmit: (chosen, frame, isNew) => {
       if (client.core.retry.silentRounds > 0) tally.again++;
       const to = isNew && choose.chance(options.detour) ? choose.pick(nodes).id : chosen;

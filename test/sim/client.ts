@@ -6,6 +6,7 @@
 import type { Members } from "../../actors/receiver/members.ts";
 import { urlsOf } from "../../client/addresses.ts";
 import { createJob, type Job, type SignedCommand } from "../../client/core/command.ts";
+import type { Signers } from "../../client/core/drafts.ts";
 import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import type { Agreement } from "../../client/core/matching.ts";
 import { type Effect, type Event, tickMs } from "../../client/core/protocol.ts";
@@ -13,6 +14,7 @@ import { type Answer, createQuery, type Query } from "../../client/core/queries.
 import { createState, type Limits, type State } from "../../client/core/state.ts";
 import { step } from "../../client/core/step.ts";
 import { helloIdOf } from "../../wire/answer-tree.ts";
+import { sealDrafts } from "../../wire/seal-drafts.ts";
 import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
 import { clientName } from "./cluster.ts";
@@ -36,6 +38,8 @@ type Parts = {
   readonly followsMembers: boolean;
   /** How long it takes until a record of signed commands is durable; undefined if the program keeps none. */
   readonly recordMs: (() => number) | undefined;
+  /** Threads that sign, and how long they take for a draft. */
+  readonly signers?: (Signers & { readonly signMs: () => number }) | undefined;
   /** `isNew` for the first sending of commands. */
   readonly transmit: (node: NodeId, frame: Uint8Array, isNew: boolean) => void;
 };
@@ -80,7 +84,7 @@ function createCore(parts: Parts, identity: Identity): State {
     ...{ cluster, client: id, hash, verify: crypto.engine.verify, inForce: members, trust: undefined, limits },
     dialed: nodes.length,
     greeting: (node) => identity.hello(readsPaths ? helloIdOf("paths", node) : node),
-    key: { identity, clockMicros },
+    key: { identity, clockMicros, signers: parts.signers },
     ...(readsPaths && { roots: new Map() }),
     ...(followsMembers && { poll: { checks, ask: identity.askConfiguration } }),
   });
@@ -133,7 +137,7 @@ export function receive(client: Client, node: NodeId, frame: Uint8Array): void {
 }
 
 function handle(client: Client, event: Event): void {
-  const isSending = event.kind === "woken" || event.kind === "recorded";
+  const isSending = event.kind === "woken" || event.kind === "signed" || event.kind === "recorded";
   for (const effect of step(client.core, event, client.schedule.now())) carryOut(client, effect, isSending);
   keepTicking(client);
 }
@@ -171,6 +175,13 @@ function carryOut(client: Client, effect: Effect, isSending: boolean): void {
     case "alarm":
       later(client, effect.ms, () => handle(client, { kind: "alarm" }));
       return;
+    case "sign": {
+      const { draft } = effect;
+      const envelopes = draft.commands.map(({ envelope }) => envelope.slice());
+      const seals = sealDrafts(client.members.hash, client.identity.sign, envelopes);
+      later(client, client.signers?.signMs() ?? 0, () => handle(client, { kind: "signed", draft, seals }));
+      return;
+    }
     case "record":
       later(client, client.recordMs?.() ?? 0, () => record(client, effect));
       return;

@@ -85,6 +85,8 @@ export type Options = {
   readonly processes: number;
   /** Mean time between two restarts of a client's process. */
   readonly clientRestartEveryMs: number;
+  /** Above 0, clients sign batches on threads, which take up to this long. */
+  readonly signMsMax: number;
   /** C05: of sends that are batches with a forged command among good ones. */
   readonly badBatch: number;
   /** C07: commands that come all at once in the middle. */
@@ -191,6 +193,7 @@ export const calm: Options = {
   detour: 1,
   processes: 1,
   clientRestartEveryMs: 0,
+  signMsMax: 0,
   badBatch: 0,
   burst: 0,
   steadyEveryMs: 0,
@@ -324,6 +327,7 @@ export function milder(options: Options): Options[] {
     { clientLoss: 0 },
     { processes: 1 },
     { clientRestartEveryMs: 0 },
+    { signMsMax: 0 },
     { badBatch: 0 },
     { burst: 0 },
     { steadyEveryMs: 0 },

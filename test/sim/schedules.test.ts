@@ -1,7 +1,7 @@
 /** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
 import { cases, isSlowTier } from "../search-size.ts";
-import { calm } from "./options.ts";
+import { calm, orderly } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { simulate } from "./simulation.ts";
 import type { Invariant } from "./world.ts";
@@ -18,6 +18,17 @@ test(`${count} schedules keep every invariant and heal`, async (t) => {
   t.true(sum(reports, (report) => report.commands) > 36 * count);
   t.true(sum(reports, (report) => report.clients.restarts) > 0.8 * count);
   t.true(sum(reports, (report) => report.clients.tooOld) > 0);
+});
+
+test("commands that are signed on threads keep their order, and take effect once with shared keys and restarts", (t) => {
+  const load = { nodes: 4, clients: 1, commands: 15, batches: 4, faultMs: 1_500, signMsMax: 300, clientLoss: 0.1 };
+  for (const [seed, more] of [
+    [1, orderly],
+    [2, orderly],
+    [3, { processes: 3 }],
+    [4, { processes: 2, clientRestartEveryMs: 300 }],
+  ] as const)
+    t.is(simulate({ seed, options: { ...calm, ...load, ...more } }).failure, undefined, `seed ${seed}`);
 });
 
 test("entries that an applier has no room for reach it from the disk, in order", (t) => {

@@ -60,7 +60,7 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "sent-before-recorded",
     breaks: "a client sends a command before the caller's record of it is durable",
-    file: "client/core/pump.ts",
+    file: "client/core/drafts.ts",
     find: "isReady: !job.isRecorded",
     replace: "isReady: true",
     options: { clients: 1, commands: 30, clientRestartEveryMs: 150 },
