@@ -27,8 +27,12 @@ export function sharedProcessors(nodes: number, processors: number): SharedProce
 
 /** Reports the choice to the user. */
 export function sharingText({ nodes, processors, timeoutScale, layout }: SharedProcessors): string {
+  return `${sharingClause(nodes, processors)}, so they run with timeoutScale ${timeoutScale} and the layout ${layout}.`;
+}
+
+export function sharingClause(nodes: number, processors: number): string {
   const shared = processors === 1 ? "1 processor" : `${processors} processors`;
-  return `${nodes} nodes share ${shared}, so they run with timeoutScale ${timeoutScale} and the layout ${layout}.`;
+  return nodes === 1 ? `the node has ${shared}` : `${nodes} nodes share ${shared}`;
 }
 
 /** The first line of a config.toml whose scale Juno chose. An export to separate machines drops only a scale that this line names. */

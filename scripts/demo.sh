@@ -3,13 +3,27 @@
 #
 #   ./scripts/demo.sh           the acts; on a terminal it then opens the prompt, else it stops the cluster and ends
 #   ./scripts/demo.sh --tmux    four nodes and the prompt in panes of tmux, as the old demo laid them out; you play
+#   --layout spread             a thread for each actor; also single, packed, or auto (the default), which follows the processors
 #
 # Environment: JUNO_DEMO_NODES (4), JUNO_DEMO_SIZES ("1000 5000"). The ledgers lie in a temporary folder, removed at the end.
 source "$(dirname "${BASH_SOURCE[0]}")/install.sh"
 
-case "${1:-}" in
-  "" | --tmux) ;;
-  *) sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; [ "$1" = --help ] && exit 0 || exit 2 ;;
+usage() { sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+panes=""
+layout="${JUNO_THREADS_LAYOUT:-auto}"
+while [ $# -gt 0 ]; do
+  case "$1" in
+    --tmux) panes=yes ;;
+    --layout=*) layout="${1#*=}" ;;
+    --layout) layout="${2:-}"; [ $# -eq 1 ] || shift ;;
+    --help) usage; exit 0 ;;
+    *) usage; exit 2 ;;
+  esac
+  shift
+done
+case "$layout" in
+  auto | single | packed | spread) ;;
+  *) echo "--layout must be auto, single, packed or spread" >&2; exit 2 ;;
 esac
 
 nodes="${JUNO_DEMO_NODES:-4}"
@@ -36,9 +50,9 @@ trap 'exit 143' TERM
 
 juno() { node cli/juno.ts "$@"; }
 
-if [ "${1:-}" = --tmux ]; then
+if [ -n "$panes" ]; then
   command -v tmux >/dev/null || { echo "tmux is not installed (Debian: apt-get install tmux), or run ./scripts/demo.sh without --tmux" >&2; exit 1; }
-  juno init --nodes "$nodes" --dir "$dir" --base-port 0 >/dev/null
+  juno init --nodes "$nodes" --dir "$dir" --base-port 0 --layout "$layout" >/dev/null
   session="juno-$$"
   trap 'exit 129' HUP
   run="PATH=$(printf %q "$PATH") node cli/juno.ts"
@@ -67,10 +81,10 @@ say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 act() { printf '%s\n' "$@" | juno repl --dir "$dir"; }
 
 say "Starting $nodes nodes, each a process of its own, under $dir"
-node cli/juno.ts up -n "$nodes" --dir "$dir" --base-port 0 --no-gateway >"$home/up.log" 2>&1 &
+node cli/juno.ts up -n "$nodes" --dir "$dir" --base-port 0 --layout "$layout" --no-gateway >"$home/up.log" 2>&1 &
 cluster=$!
 for ((i = 0; ; i++)); do
-  if juno status --dir "$dir" -o json 2>/dev/null | grep -q '"role": *"leader"'; then break; fi
+  if grep -q 'Layout ' "$home/up.log" && juno status --dir "$dir" -o json 2>/dev/null | grep -q '"role": *"leader"'; then break; fi
   if ! kill -0 "$cluster" 2>/dev/null || [ "$i" -ge 120 ]; then
     echo "The cluster did not elect a leader; its log:" >&2
     cat "$home/up.log" >&2
@@ -78,6 +92,7 @@ for ((i = 0; ; i++)); do
   fi
   sleep 0.5
 done
+grep -o 'Layout .*' "$home/up.log"
 juno status --dir "$dir"
 
 say "Act 1. Two accounts, and a transfer between them"

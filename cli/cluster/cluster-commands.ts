@@ -1,6 +1,7 @@
 /** The verbs for running a cluster, with their flags and help texts. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type Command, type FlagParametersForType, type RouteMap } from "@stricli/core";
+import { layouts } from "../../config/layouts.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { engineNames } from "../../pools/engine.ts";
 import { adminsMax, validatorsMax } from "../../wire/limits.ts";
@@ -67,6 +68,12 @@ export const foundingFlags: Flags<Omit<InitFlags, "nodes" | "hosts" | "tls" | "a
     parse: wholeNumberIn(0, 256),
     brief: "Threads that check signatures, for each node; 0 uses half of the processors",
     placeholder: "count",
+    optional: true,
+  },
+  layout: {
+    kind: "enum",
+    values: ["auto", ...layouts],
+    brief: "Threads for a node's six actors: single has one, packed three, and spread one for each (auto)",
     optional: true,
   },
   timeoutScale: timeoutScaleFlag,

@@ -4,6 +4,7 @@ import { join, relative } from "node:path";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { commandLine, shellWord } from "../../config/juno-command.ts";
+import type { Layout } from "../../config/layouts.ts";
 import { sharingText } from "../../config/shared-processors.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { validatorsText } from "../../wire/quorum.ts";
@@ -19,6 +20,7 @@ export type FoundingFlags = {
   readonly transport?: "tcp" | "ipc";
   readonly engine?: EngineName;
   readonly threads?: number;
+  readonly layout?: Layout | "auto";
   readonly timeoutScale?: number;
   readonly name?: string;
   readonly rules?: number;
@@ -59,7 +61,9 @@ export async function init(this: Context, flags: InitFlags): Promise<void> {
 /** Empty unless settings were chosen for this machine. */
 export function sharingLine(flags: InitFlags, nodes: number): string {
   const sharing = sharingOf({ ...flags, nodes });
-  return sharing === undefined ? "" : `${sharingText(sharing)}\n`;
+  if (sharing === undefined) return "";
+  const layout = flags.layout === undefined || flags.layout === "auto" ? sharing.layout : flags.layout;
+  return `${sharingText({ ...sharing, layout })}\n`;
 }
 
 /** The commands that copy each node to its machine; `scp -p` keeps a key readable by its owner only. */

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitScale } from "../../cluster/ops/launch/capacity.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
+import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
 import { isStarted } from "../../cluster/ops/launch/node-polling.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
@@ -50,30 +52,39 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
   } else if (end === "late") {
     fail(context, exitCodes.pending, `the cluster runs, but does not answer yet; see ${log}. To stop it: ${stopping}`);
   } else {
+    const layout = layoutLine(end);
+    if (layout !== undefined) context.process.stderr.write(`${layout}\n`);
     context.process.stderr.write(`The cluster is ready, and runs in the background. To stop it: ${stopping}\n`);
   }
 }
 
+/** Resolves to the statuses of the nodes that answer, once the cluster is ready. */
 async function untilReady(
   cluster: Cluster,
   launcher: ChildProcess,
   progress: Progress,
-): Promise<"ready" | "stopped" | "late"> {
+): Promise<readonly NodeStatus[] | "stopped" | "late"> {
   const scale = waitScale(cluster.nodes.length);
   const until = performance.now() + readyWithinMs * scale;
-  while (!(await isReady(cluster, progress))) {
+  for (;;) {
+    const statuses = await readStatuses(cluster);
+    progress.update(statuses.filter(isStarted).length, cluster.nodes.length);
+    if (await isReady(cluster, statuses)) return statuses;
     if ((launcher.exitCode ?? launcher.signalCode) !== null) return "stopped";
     if (performance.now() > until) return "late";
     await sleep(lookMs * scale);
   }
-  return "ready";
 }
 
-async function isReady({ nodes, gateway, env }: Cluster, progress: Progress): Promise<boolean> {
+async function readStatuses({ nodes }: Cluster): Promise<NodeStatus[]> {
   const waitMs = answerMs * waitScale(nodes.length);
-  const statuses = await Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
-  progress.update(statuses.filter((status) => status.ok && isStarted(status.value)).length, nodes.length);
-  if (!statuses.some((status) => status.ok && status.value.role === "leader")) return false;
+  const answers = await Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
+  return answers.filter((answer) => answer.ok).map(({ value }) => value);
+}
+
+async function isReady({ nodes, gateway, env }: Cluster, statuses: readonly NodeStatus[]): Promise<boolean> {
+  const waitMs = answerMs * waitScale(nodes.length);
+  if (!statuses.some(({ role }) => role === "leader")) return false;
   const config = gateway === undefined ? undefined : readGatewayConfig(gateway, env, {});
   // This process may not trust the certificate of a gateway with https.
   if (config?.ok !== true || !config.value.gateway.listen.startsWith("http:")) return true;

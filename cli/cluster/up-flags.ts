@@ -10,11 +10,12 @@ import { parseAddress } from "../../transport/address.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { FoundingFlags } from "./init.ts";
 
-/** The verifier's settings may change at each start. */
-export function engineOverrides({ engine, threads }: FoundingFlags): Record<string, string> {
+/** The verifier's settings and the layout may change at each start. */
+export function overridesOfRun({ engine, threads, layout }: FoundingFlags): Record<string, string> {
   return {
     ...(engine === undefined ? {} : { JUNO_VERIFIER_ENGINE: engine }),
     ...(threads === undefined ? {} : { JUNO_VERIFIER_THREADS: String(threads) }),
+    ...(layout === undefined ? {} : { JUNO_THREADS_LAYOUT: layout }),
   };
 }
 

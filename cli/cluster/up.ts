@@ -18,7 +18,7 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault, sharingLine } from "./init.ts";
 import { upDetached } from "./up-detached.ts";
-import { engineOverrides, flawOfFlags } from "./up-flags.ts";
+import { flawOfFlags, overridesOfRun } from "./up-flags.ts";
 import { findGateway } from "./up-gateway.ts";
 
 /** Without `nodes`, as many as the folder has, or 4 in a new one. */
@@ -41,7 +41,7 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     this.process.stderr.write(`--rules is for a new cluster, and this one keeps its rules. See: ${next}\n`);
   }
   const { nodes, dir } = layout.value;
-  const env = { ...this.process.env, ...(isNew ? {} : engineOverrides(flags)) };
+  const env = { ...this.process.env, ...overridesOfRun(flags) };
   const configs = readAll(layout.value, env);
   const flaw = configs.ok && !isNew ? flawOfFlags(flags, layout.value, configs.value) : undefined;
   if (!configs.ok || flaw !== undefined) {

@@ -1,18 +1,18 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
 
-import { hostname, networkInterfaces } from "node:os";
-import { isLoopback } from "../../config/http-address.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
-import { usableProcessors } from "../../config/processors.ts";
-import { sharedProcessors } from "../../config/shared-processors.ts";
-import { parseAddress } from "../../transport/address.ts";
+import { usableBytes, usableProcessors } from "../../config/processors.ts";
+import { sharedProcessors, sharingClause } from "../../config/shared-processors.ts";
+import { countOnThisMachine } from "../../config/this-machine.ts";
 import { hadLongCommands } from "../threads/long-commands.ts";
 import { measureSyncMs } from "./sync-time.ts";
 
 /** What the choice depends on. */
 export type Place = {
   readonly processors: number;
+  /** The memory of the machine or container. */
+  readonly memoryBytes: number;
   /** Nodes of the cluster on this machine, with this one. */
   readonly nodes: number;
   /** How long the disk takes to sync a small write. */
@@ -21,44 +21,43 @@ export type Place = {
   readonly longCommands: () => boolean;
 };
 
-/** From this number of processors for each node on, a node's six actors and its verifiers can run at the same time. A guess. */
-const processorsForSpread = 8;
-/**
- * With fewer processors for each node, one thread for its actors and those of the verifier keep them busy. With more, a flood gains from
- * a processor each for the protocol and the state machine.
- */
+/** `reason` is a clause for the user, to follow "since". */
+export type LayoutChoice = { readonly layout: Layout; readonly reason: string };
+
+/** From this number of processors for each node on, a flood gains from actors that work at the same time. */
+const processorsForSpread = 2;
+/** A flooded node in `spread` takes about half of this, since each thread has its own code and heap. The rest is for its state. */
+const mebibytesForSpread = 768;
+/** A node that lacks the memory for `spread` still gains from three threads, if it has this many processors. */
 const processorsForPacked = 3;
 /** A vote may wait for one sync of the disk: that is less than the clock's tick. */
 const quickSyncMs = 2;
 
-export function chooseLayout({ processors, nodes, syncMs, longCommands }: Place): Layout {
-  if (processors / nodes >= processorsForSpread) return "spread";
-  if (processors / nodes >= processorsForPacked || longCommands()) return "packed";
-  return sharedProcessors(nodes, processors)?.layout ?? (syncMs() > quickSyncMs ? "packed" : "single");
+export function chooseLayout({ processors, memoryBytes, nodes, syncMs, longCommands }: Place): LayoutChoice {
+  const sharing = sharingClause(nodes, processors);
+  const hasProcessors = processors / nodes >= processorsForSpread;
+  if (hasProcessors && memoryBytes / nodes >= mebibytesForSpread * 2 ** 20)
+    return { layout: "spread", reason: sharing };
+  const shortage = hasProcessors ? `a node has less than ${mebibytesForSpread} MiB of memory` : sharing;
+  if (processors / nodes >= processorsForPacked) return { layout: "packed", reason: shortage };
+  if (longCommands()) return { layout: "packed", reason: `${shortage} and commands took long` };
+  const layout = sharedProcessors(nodes, processors)?.layout ?? (syncMs() > quickSyncMs ? "packed" : "single");
+  return { layout, reason: layout === "packed" ? `${shortage} and the disk is slow` : shortage };
+}
+
+/** The data folder must exist. */
+export function layoutFor(config: Pick<NodeConfig, "node" | "peers" | "threads">): LayoutChoice {
+  const { layout } = config.threads;
+  return layout === "auto" ? chooseLayout(placeOf(config)) : { layout, reason: "a flag or setting asks for it" };
 }
 
 /** The data folder must exist. */
 export function placeOf({ node, peers }: Pick<NodeConfig, "node" | "peers">): Place {
   return {
     processors: usableProcessors(),
-    nodes: 1 + peers.filter(({ url }) => isOnThisMachine(url)).length,
+    memoryBytes: usableBytes(),
+    nodes: 1 + countOnThisMachine(peers),
     syncMs: () => measureSyncMs(node.data, quickSyncMs),
     longCommands: () => hadLongCommands(node.data),
   };
-}
-
-function isOnThisMachine(url: string): boolean {
-  const parsed = parseAddress(url);
-  if (!parsed.ok) return false;
-  const { address } = parsed;
-  return address.scheme === "ipc" || isLoopback(address.host) || ownHosts().includes(address.host);
-}
-
-function ownHosts(): string[] {
-  try {
-    return [hostname(), ...Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))];
-  } catch {
-    // A service's sandbox may forbid listing the interfaces.
-    return [hostname()];
-  }
 }

@@ -11,7 +11,7 @@ import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import type { NodeSetup } from "../threads/boot.ts";
-import { chooseLayout, placeOf } from "./choose-layout.ts";
+import { layoutFor, placeOf } from "./choose-layout.ts";
 import { chooseVoting } from "./choose-voting.ts";
 
 /** Reads everything that a node needs, and creates its data folder; the reason is one line. */
@@ -31,7 +31,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
   } catch (error) {
     return { ok: false, reason: `[node] data: ${because(error)}` };
   }
-  const { consensus, limits, log, threads } = config;
+  const { consensus, limits, log } = config;
+  const { layout, reason: layoutReason } = layoutFor(config);
   return {
     ok: true,
     value: {
@@ -54,7 +55,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       tls: tls?.value,
       engine: config.verifier.engine,
       verifierThreads: config.verifier.threads,
-      layout: threads.layout === "auto" ? chooseLayout(placeOf(config)) : threads.layout,
+      layout,
+      layoutReason,
       keyFile: config.node.key,
       passphraseCommand: config.node.passphraseCommand,
       secretSeed,

@@ -69,6 +69,8 @@ export type NodeStatus = {
   readonly durable?: Reached;
   /** How its actors share threads. */
   readonly layout?: Layout;
+  /** Why the node has this layout, as a clause. */
+  readonly layoutReason?: string;
   /** Seconds that each thread of actors was busy. */
   readonly threads?: Readonly<Record<string, number>>;
   /** Histograms in seconds, by name: `commit_duration`, `log_sync_duration`. */

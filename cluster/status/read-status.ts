@@ -45,6 +45,7 @@ const statusSchema = object(
     },
     busy: { type: "array", items: text },
     layout: text,
+    layoutReason: text,
     membership: { enum: memberships },
     configurationIndex: count,
     readOnly: text,
@@ -63,6 +64,7 @@ const statusSchema = object(
   [
     "busy",
     "layout",
+    "layoutReason",
     "membership",
     "configurationIndex",
     "readOnly",

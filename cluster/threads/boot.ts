@@ -41,6 +41,7 @@ export type NodeSetup = {
   readonly engine: EngineName;
   readonly verifierThreads: number;
   readonly layout: Layout;
+  readonly layoutReason: string;
   readonly keyFile: string;
   readonly passphraseCommand?: string | undefined;
   readonly secretSeed: Uint8Array;

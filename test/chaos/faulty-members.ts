@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../../client/client.ts";
-import { makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
+import { layoutOfRun, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
 import { commandOf, type Fault, faults } from "./member-faults.ts";
 
@@ -48,7 +48,11 @@ async function isHarmless({ name, faulty, withoutQuorum, filler, begin }: Fault)
   const faultFileOf = (node: number): string => join(cluster.layout.dir, `faulty-${node}`);
   const broken = { NODE_OPTIONS: `--import=${new URL("broken-rules.ts", import.meta.url)}`, JUNO_BROKEN_RULES: name };
   for (const node of nodes) {
-    cluster.start(node, { JUNO_THREADS_LAYOUT: "single", JUNO_FAULT_FILE: faultFileOf(node), ...(faulty && broken) });
+    cluster.start(node, {
+      JUNO_THREADS_LAYOUT: layoutOfRun,
+      JUNO_FAULT_FILE: faultFileOf(node),
+      ...(faulty && broken),
+    });
   }
   await cluster.leader();
   const client = stack.use(await cluster.client(0));

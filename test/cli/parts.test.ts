@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import test from "ava";
-import { engineOverrides, flawOfFlags } from "../../cli/cluster/up-flags.ts";
+import { flawOfFlags, overridesOfRun } from "../../cli/cluster/up-flags.ts";
 import { confirm } from "../../cli/confirm.ts";
 import { showCommand } from "../../cli/contract/show-command.ts";
 import { secondsOf } from "../../cli/flags.ts";
@@ -109,7 +109,8 @@ test("flags of a cluster that is there: what is so anyway is fine, anything else
   t.regex(flaw({ host: "10.0.0.1" }) ?? "", /listens on 127\.0\.0\.1; leave --host out/);
   t.regex(flaw({ transport: "ipc" }) ?? "", /connects by tcp; leave --transport out/);
   t.regex(flaw({ name: "others" }) ?? "", /is called "books"; leave --name out/);
-  t.deepEqual(engineOverrides({ dir, clients: 2, engine: "noble", threads: 1 }), {
+  t.deepEqual(overridesOfRun({ dir, clients: 2, engine: "noble", threads: 1, layout: "spread" }), {
+    JUNO_THREADS_LAYOUT: "spread",
     JUNO_VERIFIER_ENGINE: "noble",
     JUNO_VERIFIER_THREADS: "1",
   });

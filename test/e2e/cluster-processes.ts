@@ -33,6 +33,9 @@ export const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
 /** For nodes whose threads are not the point of a test: each further thread loads and compiles its own copy of the code. */
 export const oneThread = { JUNO_THREADS_LAYOUT: "single" } as const;
 
+/** For searches that hold in every layout: `single` is the cheapest, and the environment can ask for another. */
+export const layoutOfRun: string = process.env.JUNO_THREADS_LAYOUT ?? "single";
+
 /** For clusters that live long and mostly wait: an idle node takes 40 % less processor time than with `rareTicks`. */
 export const rareHeartbeats = { JUNO_CONSENSUS_TICK_MS: "50", JUNO_CONSENSUS_HEARTBEAT_MS: "250" } as const;
 

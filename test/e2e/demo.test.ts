@@ -5,14 +5,15 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
-import { eventually, oneThread, rareTicks } from "./cluster-processes.ts";
+import { eventually, rareTicks } from "./cluster-processes.ts";
 
 const demo = fileURLToPath(new URL("../../scripts/demo.sh", import.meta.url));
 
 test("the demo's three acts print the documented texts and leave nothing behind", async (t) => {
-  const env = { ...process.env, ...oneThread, ...rareTicks, JUNO_DEMO_SIZES: "100 300", NO_COLOR: "1" };
-  const { stdout } = await promisify(execFile)("bash", [demo], { env, timeout: 120_000 });
+  const env = { ...process.env, ...rareTicks, JUNO_DEMO_SIZES: "100 300", NO_COLOR: "1" };
+  const { stdout } = await promisify(execFile)("bash", [demo, "--layout", "single"], { env, timeout: 120_000 });
   const shown = [
+    "Layout single: one thread for a node's six actors, since a flag or setting asks for it. For a thread for each actor, use --layout spread.",
     "hopper>> CreateAccount Acct1",
     'result>> Created Account: "Acct1"',
     "hopper>> transfer(Acct1->Acct2, 1%1)",

@@ -11,7 +11,7 @@ import { type ChaosCluster, makeChaosCluster } from "../chaos/chaos-cluster.ts";
 import { type LinkProxy, openLink } from "../chaos/link-proxy.ts";
 import { type Reaper, startReaper } from "../chaos/reaper.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { eventually, junoEntry, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, layoutOfRun, rareTicks } from "../e2e/cluster-processes.ts";
 import { sourceOf } from "./bank.ts";
 import { end, type Program, programOf, start } from "./programs.ts";
 import { openBook } from "./users/bookkeeping.ts";
@@ -38,7 +38,7 @@ const keepEntries = 200;
 
 /** Checkpoints and pruning come every few seconds. */
 export const nodeEnv: Readonly<Record<string, string>> = {
-  ...oneThread,
+  JUNO_THREADS_LAYOUT: layoutOfRun,
   ...rareTicks,
   JUNO_CONSENSUS_CHECKPOINT_ENTRIES: `${checkpointEntries}`,
   JUNO_LOG_KEEP_ENTRIES: `${keepEntries}`,

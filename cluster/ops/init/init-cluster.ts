@@ -2,6 +2,7 @@
 
 import { loadApplication } from "../../../config/files/application-file.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
+import type { Layout } from "../../../config/layouts.ts";
 import { usableProcessors } from "../../../config/processors.ts";
 import { timeoutScaleMax } from "../../../config/settings/setting.ts";
 import { chosenScaleComment, type SharedProcessors, sharedProcessors } from "../../../config/shared-processors.ts";
@@ -39,6 +40,8 @@ export type InitOptions = {
   readonly engine?: EngineName;
   /** Threads that check signatures, for each node; 0 uses half of the processors. */
   readonly threads?: number;
+  /** Which of a node's actors share a thread; default: each node chooses at its start. */
+  readonly layout?: Layout | "auto" | undefined;
   /** The setting of that name, for nodes and clients; default: 1, or more if many nodes share this machine's processors. */
   readonly timeoutScale?: number | undefined;
   /** The cluster's name in the genesis. */

@@ -170,7 +170,7 @@ export function nodeConfig(
   http: string | undefined,
   { id, name }: Member,
 ): NodeConfig {
-  const { engine, threads, timeoutScale } = options;
+  const { engine, threads, layout, timeoutScale } = options;
   const defaults = { ...nodeDefaults(id, name), ...options.settingsOf?.(id) };
   const own = addresses.find((one) => one.id === id);
   if (own === undefined) throw new Error(`${name} has no address`);
@@ -178,6 +178,7 @@ export function nodeConfig(
     ...defaults,
     node: { ...defaults.node, ...applicationSetting(options) },
     ...(timeoutScale && { consensus: { ...defaults.consensus, timeoutScale } }),
+    ...(layout && { threads: { layout } }),
     ...sectionWith(options.tls),
     listen: {
       ...defaults.listen,

@@ -9,8 +9,9 @@ import { gatewayDrainMs } from "../../http/limits.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { waitScale } from "./capacity.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
+import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
-import { poll, type Watched } from "./node-polling.ts";
+import { isStarted, poll, type Watched } from "./node-polling.ts";
 import { type End, type Supervisor, supervise } from "./supervisor.ts";
 
 export type UpOptions = {
@@ -148,15 +149,26 @@ async function run(
   };
   onAbort(stop, onStop);
   if (options.kill !== undefined) onAbort(options.kill, onKill);
-  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length), () =>
-    view.watch(watched, stop.aborted),
-  );
+  let isLayoutShown = false;
+  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length), () => {
+    if (!isLayoutShown) isLayoutShown = showLayout(watched, view);
+    view.watch(watched, stop.aborted);
+  });
   await allDown;
   gateway?.stop();
   await gateway?.down;
   await polling.end();
   stop.removeEventListener("abort", onStop);
   options.kill?.removeEventListener("abort", onKill);
+}
+
+/** False while a running node has not reported its layout yet. */
+function showLayout(watched: readonly Watched[], view: View): boolean {
+  const running = watched.filter(({ supervisor }) => supervisor.state().kind === "running");
+  const statuses = running.map(({ status, busy }) => status ?? busy?.last).filter((status) => status !== undefined);
+  const line = statuses.filter(isStarted).length === running.length ? layoutLine(statuses) : undefined;
+  if (line !== undefined) view.log(undefined, line);
+  return line !== undefined;
 }
 
 function onAbort(signal: AbortSignal, act: () => void): void {
