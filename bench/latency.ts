@@ -29,11 +29,15 @@ import {
   type Target,
   warmUpSecondsMax,
 } from "./harness/measure-flood.ts";
-import { observe } from "./harness/observe.ts";
+import { type Observed, observe } from "./harness/observe.ts";
+import { type KindFigures, mixedKindsOf } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { at, loadTitle, settingsOf } from "./harness/workloads.ts";
+import { doubtsOf, isLowerBound, isMedianLowerBound, shownLatency } from "./latency/lower-bounds.ts";
+import { stagePictures, stagesNote, stageTable } from "./latency/stage-report.ts";
+import { stageMetric, stagesOf } from "./latency/stages.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import { shownWithSpread } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -64,6 +68,8 @@ const saturatedMax = 2;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
 export const warmUpSeconds = 1;
 const seriesName = "open loop";
+const lateMetric = "sent late by the client, p99";
+const unansweredMetric = "unanswered share";
 
 export const latencyBenchmark: Benchmark<LatencyFlags> = {
   name: "latency",
@@ -79,7 +85,7 @@ type Way = {
   readonly target: Target | Generated;
   readonly gatewayUs?: (() => number) | undefined;
   /** Replaces `measureFlood` for the counted time. */
-  readonly measure?: (offer: Steady) => Promise<FloodFigures>;
+  readonly measure?: (offer: Steady) => Promise<Observed>;
 };
 
 type Sizes = {
@@ -90,7 +96,12 @@ type Sizes = {
 };
 
 /** `label` names the variant of a sweep. */
-type Collected = { readonly rows: Row[]; readonly samples: Row[]; readonly label: string };
+type Collected = {
+  readonly rows: Row[];
+  readonly samples: Row[];
+  readonly label: string;
+  readonly hasStages?: boolean;
+};
 
 const titles: Readonly<Record<Via, string>> = { library: "library", gateway: "gateway", keyed: "gateway with keys" };
 
@@ -125,7 +136,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
         { variant, use: { ...flags, workload } },
         ways,
         sizes,
-        { rows, samples, label: variant.label },
+        { rows, samples, label: variant.label, hasStages: workload.name !== "balances" },
         session,
       ),
     ),
@@ -212,7 +223,8 @@ export async function measureWay(
     const figures = await measureRate(way, rate, sizes.seconds);
     addRows(collected, way.via, rate, run, figures);
     const { p50Ms, p99Ms, commandsPerSecond } = figures;
-    const result = `p50 ${p50Ms.toFixed(1)}, p99 ${p99Ms.toFixed(1)} ms; answered ${Math.round(commandsPerSecond)}/s`;
+    const shown = (ms: number): string => `${isLowerBound(ms, figures.unanswered) ? "at least " : ""}${ms.toFixed(1)}`;
+    const result = `p50 ${shown(p50Ms)}, p99 ${shown(p99Ms)} ms; answered ${Math.round(commandsPerSecond)}/s`;
     session.say(`${labelled(collected.label, titles[way.via])}, ${rate}/s, run ${run} of ${sizes.runs}: ${result}`);
     return isSaturated(figures, rate);
   };
@@ -241,7 +253,7 @@ export async function ascend(
   return tried;
 }
 
-type Figures = FloodFigures & { readonly gatewayUsPerCommand: number };
+type Figures = FloodFigures & Partial<Pick<Observed, "durations">> & { readonly gatewayUsPerCommand: number };
 
 async function measureRate(
   { target, gatewayUs = () => 0, measure: counted }: Way,
@@ -254,13 +266,22 @@ async function measureRate(
   return { ...figures, gatewayUsPerCommand: (gatewayUs() - before) / Math.max(1, figures.commands) };
 }
 
-function addRows({ rows, samples, label }: Collected, via: Via, rate: number, run: number, figures: Figures): void {
+function addRows(
+  { rows, samples, label, hasStages }: Collected,
+  via: Via,
+  rate: number,
+  run: number,
+  figures: Figures,
+): void {
   const row = (series: string, metric: string, unit: string, value: number) =>
     rows.push({ series: labelled(label, series), xName: "offered/s", x: rate, run, metric, unit, value });
   const saturated = Number(isSaturated(figures, rate));
   row(`${titles[via]}, p50`, "latency by way", "ms", figures.p50Ms);
   row(`${titles[via]}, p99`, "latency by way", "ms", figures.p99Ms);
+  const unansweredOf = ({ commands, unanswered }: KindFigures): number => (100 * unanswered) / Math.max(1, commands);
+  row(titles[via], unansweredMetric, "%", unansweredOf(figures));
   if (via !== "library") {
+    row(titles[via], lateMetric, "ms", percentileMs(figures.late, 99));
     row(titles[via], "answered by the gateway", "commands/s", figures.commandsPerSecond);
     row(titles[via], "CPU of the gateway per command", "µs", figures.gatewayUsPerCommand);
     row(titles[via], "gateway saturated", "0 or 1", saturated);
@@ -272,10 +293,23 @@ function addRows({ rows, samples, label }: Collected, via: Via, rate: number, ru
   row(seriesName, "answered", "commands/s", figures.commandsPerSecond);
   // It is unknown for a cluster that the benchmark has not started.
   if (figures.cpuUsPerCommand > 0) row(seriesName, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
-  row(seriesName, "sent late by the client, p99", "ms", percentileMs(figures.late, 99));
+  row(seriesName, lateMetric, "ms", percentileMs(figures.late, 99));
   row(seriesName, "unanswered", "commands", figures.unanswered);
   row(seriesName, "saturated", "0 or 1", saturated);
   row(seriesName, busyMetric, "%", 100 * figures.busy);
+  for (const [kind, part] of mixedKindsOf(figures)) {
+    const way = labelled(titles.library, kind);
+    row(way, "answered by kind", `${kind}/s`, part.commandsPerSecond);
+    row(`${way}, p50`, "latency by kind", "ms", part.p50Ms);
+    row(`${way}, p99`, "latency by kind", "ms", part.p99Ms);
+    row(way, unansweredMetric, "%", unansweredOf(part));
+    if (kind === "queries") row(seriesName, "share of queries", "%", (100 * part.commands) / figures.commands);
+  }
+  // Queries take another path, and a lower bound has no parts.
+  if (hasStages && !figures.kinds?.queries.commands && !isLowerBound(figures.p50Ms, figures.unanswered)) {
+    const stages = stagesOf(figures.durations ?? [], { p50Ms: figures.p50Ms, lateMs: percentileMs(figures.late, 50) });
+    for (const [stage, ms] of Object.entries(stages ?? {})) row(stage, stageMetric, "ms", ms);
+  }
   for (const [x, value] of percentileCurve(figures.latencies))
     samples.push({
       series: labelled(label, `${rate}/s`),
@@ -293,17 +327,49 @@ function variantOf(series: string): string {
   return series.slice(0, -`, ${seriesName}`.length);
 }
 
-export function latencyTable(summary: readonly Summary[]): string[][] {
-  const lines = summary
+/** One rate of one way. `way` begins with the variant. */
+type Line = {
+  readonly way: string;
+  readonly answered: Summary;
+  readonly p50: Summary | undefined;
+  readonly p99: Summary | undefined;
+  /** A count in run files before version 0.7, and a share since. */
+  readonly unanswered: Summary | undefined;
+  readonly doubts: string;
+};
+
+/** `seconds` at each rate are needed only for run files before version 0.7. */
+function linesOf(summary: readonly Summary[], seconds = 1): Line[] {
+  return summary
     .filter(({ metric }) => metric.startsWith("answered"))
     .map((answered) => {
       const way = answered.series.replace(seriesName, titles.library);
-      const ms = ["p50", "p99"].map((name) =>
-        summary.find(({ series, x }) => series === `${way}, ${name}` && x === answered.x),
-      );
-      return [way, String(answered.x), ...[answered, ...ms].map(shownWithSpread), ""];
+      const atRate = summary.filter(({ x }) => x === answered.x);
+      const find = (metric: string, name: string) => ofMetric(atRate, metric).find(({ series }) => series === name);
+      const [p50, p99] = ["p50", "p99"].map((name) => atRate.find(({ series }) => series === `${way}, ${name}`));
+      const share = find(unansweredMetric, way);
+      const count = find("unanswered", answered.series);
+      const percent = share?.max ?? (100 * (count?.max ?? 0)) / (Number(answered.x) * seconds);
+      const doubts = doubtsOf(percent, find(lateMetric, answered.series)?.max ?? 0, p99?.max ?? 0);
+      return { way, answered, p50, p99, unanswered: share ?? count, doubts };
     });
-  return [["", "offered/s", "answered/s", "p50 in ms", "p99 in ms", ""], ...lines];
+}
+
+export function latencyTable(summary: readonly Summary[]): string[][] {
+  const lines = linesOf(summary).map(({ way, answered, p50, p99, unanswered, doubts }) => [
+    way,
+    String(answered.x),
+    shownWithSpread(answered),
+    shownLatency(p50, unanswered),
+    shownLatency(p99, unanswered),
+    doubts,
+  ]);
+  const stages = stageTable(summary);
+  return [
+    ["", "offered/s", "answered/s", "p50 in ms", "p99 in ms", ""],
+    ...lines,
+    ...(stages.length > 0 ? [[], ...stages] : []),
+  ];
 }
 
 export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {
@@ -320,18 +386,25 @@ export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[
     ...(via.some((name) => name !== "library")
       ? ["the gateway sends from one key, and has a cluster of its own."]
       : []),
+    ...(ofMetric(summary, stageMetric).length > 0 ? [stagesNote] : []),
   ];
 }
 
-function pictures({ benchmark, setup, settings, summary, samples }: RunFile): Picture[] {
+function pictures(file: RunFile): Picture[] {
+  const { benchmark, setup, settings, summary } = file;
   const [latencies, answered] = [ofMetric(summary, "latency"), ofMetric(summary, "answered")];
+  const lines = linesOf(summary, Number(settings.seconds)).filter(
+    (line) => line.answered.metric !== "answered by kind",
+  );
+  const direct = lines.filter((line) => line.answered.metric === "answered");
   const y = { title: "ms from when due", scale: "log" } as const;
   const curves = (title: string, percentile: string): Panel => {
-    const points = answered.flatMap(({ series, x, median }) => {
-      const found = latencies.filter((one) => one.x === x && one.series === labelled(variantOf(series), percentile));
-      return pointsOf(found).map((point) => ({ ...point, series: variantOf(series), x: median, order: Number(x) }));
-    });
-    return { title, x: { title: "answered, commands/s" }, y, marks: [{ kind: "line", dots: true, points }] };
+    const points = direct.flatMap(({ answered: { series, x, median }, unanswered }) =>
+      latencies
+        .filter((one) => one.x === x && one.series === labelled(variantOf(series), percentile))
+        .map((one) => ({ ...pointOf(one, unanswered), series: variantOf(series), x: median, order: Number(x) })),
+    );
+    return { title, x: { title: "answered, commands/s" }, y, marks: marksOf(points, true) };
   };
   const percentiles: Panel = {
     title: "Percentiles by offered rate (first run)",
@@ -341,28 +414,60 @@ function pictures({ benchmark, setup, settings, summary, samples }: RunFile): Pi
       scale: "log",
       values: [1, 2, 10, 100, 1000, 10_000, 100_000],
     },
-    y: { title: "ms from when due", scale: "log" },
-    marks: [{ kind: "line", dots: false, points: inverse(samplePoints(samples.filter(({ run }) => run === 1))) }],
+    y,
+    marks: marksOf(percentilePoints(file), false),
   };
-  const draw = (name: string, question: string, ...panels: Panel[]): Picture =>
-    picture(name, setup, [question, loadTitle(settings), setup.placed], panels);
-  const byWay = ofMetric(summary, "latency by way").filter(({ series }) => series.endsWith("p50"));
+  const draw = (name: string, question: string, shown: readonly Line[], ...panels: Panel[]): Picture =>
+    picture(name, setup, [question, loadTitle(settings), ...doubtLines(shown), setup.placed], panels);
   const ways: Panel = {
     x: { title: "offered, commands/s", scale: "log" },
     y,
     title: "Median latency, by library and gateway",
-    marks: [{ kind: "line", dots: true, points: pointsOf(byWay) }],
+    marks: marksOf(
+      lines.flatMap(({ p50, unanswered }) => (p50 === undefined ? [] : pointOf(p50, unanswered))),
+      true,
+    ),
   };
   const question = "How does latency grow with throughput?";
-  if (latencies.length === 0) return [draw("latency", question, ways)];
+  if (latencies.length === 0) return [draw("latency", question, lines, ways)];
   const hasGateway = ofMetric(summary, "answered by the gateway").length > 0;
   return [
-    draw(benchmark, question, curves("Median", "p50"), curves("99th percentile", "p99")),
+    draw(benchmark, question, direct, curves("Median", "p50"), curves("99th percentile", "p99")),
     ...(answered.every(({ series }) => series === seriesName)
-      ? [draw(`${benchmark}-percentiles`, "How long do the slowest commands wait?", percentiles)]
+      ? [draw(`${benchmark}-percentiles`, "How long do the slowest commands wait?", direct, percentiles)]
       : []),
-    ...(hasGateway ? [draw("latency-gateway", "How much latency does the gateway add?", ways)] : []),
+    ...stagePictures(file),
+    ...(hasGateway ? [draw("latency-gateway", "How much latency does the gateway add?", lines, ways)] : []),
   ];
+}
+
+/** `isBound` is set if the latency is only a lower bound. */
+type LatencyPoint = Point & { readonly isBound?: true };
+
+function pointOf(latency: Summary, unanswered: Summary | undefined): LatencyPoint {
+  return { ...at(pointsOf([latency]), 0), ...(isMedianLowerBound(latency, unanswered) && { isBound: true }) };
+}
+
+function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"] {
+  const bounds = points.filter(({ isBound }) => isBound).map(({ x, y }) => ({ series: "at least", x, y }));
+  const labels = { kind: "label", align: "left", points: bounds } as const;
+  return [{ kind: "line", dots, points }, ...(bounds.length > 0 ? [labels] : [])];
+}
+
+function doubtLines(lines: readonly Line[]): string[] {
+  return lines
+    .filter(({ doubts }) => doubts !== "")
+    .map(({ way, answered: { x, runs }, doubts }) => `${way} at ${x}/s${runs > 1 ? ", worst run" : ""}: ${doubts}.`);
+}
+
+/** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */
+function percentilePoints({ rows, samples }: RunFile): LatencyPoint[] {
+  const curves = Map.groupBy(inverse(samplePoints(samples.filter(({ run }) => run === 1))), ({ series }) => series);
+  return [...curves].flatMap(([series, points]) => {
+    const counted = rows.find(({ metric, run, x }) => metric === "unanswered" && run === 1 && `${x}/s` === series);
+    const end = points.findIndex(({ y }) => isLowerBound(y, counted?.value ?? 0));
+    return end < 0 ? points : [...points.slice(0, end), { ...at(points, end), isBound: true }];
+  });
 }
 
 /** Replaces percentile p by 100 / (100 - p), as in "1 in 100"; omits 100, for which that is infinite. */

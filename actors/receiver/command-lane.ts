@@ -40,6 +40,8 @@ export type CommandLane = {
   readonly running: Running[];
   /** Number of queued commands, kept as a running total: recounting for each frame is quadratic in a flood. */
   commands: number;
+  /** Number of commands that were ever queued. */
+  arrived: number;
   /** Number of queued messages without commands, such as queries. They never wait for a batch. */
   others: number;
   /** This node leads, and lets commands gather, so that one sum checks them all. */
@@ -74,6 +76,7 @@ export function createCommandLane(room: number, workOf: ExpectedWork): CommandLa
     waiting: createTurns(turnChecks),
     running: [],
     commands: 0,
+    arrived: 0,
     others: 0,
     isGathering: false,
     memory: createShares(memoryMax),
@@ -142,6 +145,7 @@ function add(lane: CommandLane, part: CommandPart, { connection, payer }: Arriva
   const queued = { admitted: part.admitted, client: part.client, room: part.room, connection, payer, line, memory };
   addItem(lane.waiting, line, queued);
   count(lane, queued, 1);
+  lane.arrived += rowCount(part.admitted.commands);
   if (mayGo(lane, queued)) lane.isStuck = false;
 }
 

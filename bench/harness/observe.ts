@@ -1,5 +1,6 @@
 /** Measures a load together with the use of each resource that could limit it. */
 import { availableProcessors } from "../../config/available-processors.ts";
+import { type Counted, countedBetween } from "../latency/stages.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import { isSaturated, type Offer } from "./generator.ts";
 import type { Journal, Usage } from "./journal.ts";
@@ -24,6 +25,8 @@ export type Observed = FloodFigures & {
   readonly ceiling: number;
   /** Bytes that the leader has sent to the other nodes, for each command. */
   readonly leaderBytes: number;
+  /** Of each node. */
+  readonly durations: readonly Counted[];
 };
 
 /** Like `measureFlood`, and adds an observation of this name to the journal. */
@@ -73,6 +76,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     ...figures,
     ceiling: (1000 * figures.commands) / at(sequential, 0).ms,
     leaderBytes: sentBytes / figures.commands,
+    durations: after.map(({ status }, node) => countedBetween(at(before, node).status, status)),
   };
 }
 

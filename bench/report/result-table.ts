@@ -5,7 +5,7 @@ import { findingsOf } from "./findings.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
 
-/** Matches metrics, or makes a table whose first line is its head. */
+/** Matches metrics, or makes a table whose first line is its head. After an empty line, another table begins. */
 export type Headline = RegExp | ((summary: readonly Summary[]) => string[][]);
 
 /** A line for each series and x of the metrics that match; all metrics if none does, as in an interrupted run. */
@@ -48,6 +48,8 @@ export function renderResult(file: RunFile, headline: Headline): string {
 
 /** Aligns columns: the first and the last to the left, the others to the right. */
 export function renderTable(lines: readonly (readonly string[])[]): string[] {
+  const end = lines.findIndex(({ length }) => length === 0);
+  if (end >= 0) return [...renderTable(lines.slice(0, end)), "", ...renderTable(lines.slice(end + 1))];
   const widths = (lines[0] ?? []).map((_, column) => Math.max(...lines.map((line) => line[column]?.length ?? 0)));
   return lines.map((line) =>
     line

@@ -84,7 +84,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     ...(missingApplication && { missingApplication }),
     ...(catchUp === undefined ? {} : { catchUp }),
     ...(isTable(durable) ? { durable: reachedIn(durable) } : {}),
-    durations: durationsIn({ ...actors.log.facts, ...actors.consensus.facts }),
+    durations: durationsIn({ ...actors.receiver.facts, ...actors.log.facts, ...facts }),
   };
 }
 
@@ -102,8 +102,16 @@ function configurationIn({ configurationIndex, readOnly, rules, membership }: Re
   };
 }
 
+const durationNames = [
+  "lane_wait_duration",
+  "batch_wait_duration",
+  "commit_duration",
+  "log_sync_duration",
+  "apply_duration",
+];
+
 function durationsIn(facts: Readonly<Record<string, unknown>>): Record<string, Durations> {
-  const named = ["commit_duration", "log_sync_duration"].map((name) => [name, facts[name]] as const);
+  const named = durationNames.map((name) => [name, facts[name]] as const);
   return Object.fromEntries(named.filter((pair): pair is [string, Durations] => isTable(pair[1])));
 }
 

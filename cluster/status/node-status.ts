@@ -73,7 +73,7 @@ export type NodeStatus = {
   readonly layoutReason?: string;
   /** Seconds that each thread of actors was busy. */
   readonly threads?: Readonly<Record<string, number>>;
-  /** Histograms in seconds, by name: `commit_duration`, `log_sync_duration`. */
+  /** Histograms in seconds, by name: `lane_wait_duration`, `batch_wait_duration`, `commit_duration`, `log_sync_duration`, `apply_duration`. */
   readonly durations?: Readonly<Record<string, Durations>>;
   /** Present while more validators than may lie report other results or states than it has. */
   readonly disagreement?: Disagreement;
@@ -95,6 +95,8 @@ export type Membership = (typeof memberships)[number];
 export type Durations = {
   readonly bounds: readonly number[];
   readonly counts: readonly number[];
+  /** The sum of each class, which places a percentile within it. Absent before version 0.7. */
+  readonly sums?: readonly number[];
   readonly sum: number;
 };
 

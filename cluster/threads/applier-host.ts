@@ -25,6 +25,7 @@ import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
 import { clockWarning } from "../status/clock-warning.ts";
+import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
 import { hostApplication, loadVersionsIn } from "./application-host.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
@@ -50,6 +51,7 @@ type HostState = {
   /** Undefined in a cluster that runs contracts. */
   readonly loader: VersionLoader | undefined;
   readonly isSenderNear: boolean;
+  readonly applyTimes: Histogram;
   clockAheadMs: number;
   statementsTimer: Timer | undefined;
 };
@@ -63,7 +65,8 @@ type Progress = {
 export function host({ setup, ports, notes }: Boot): ApplierControl {
   const progress: Progress = { running: undefined, waiters: [] };
   const warn: Warn = (text) => notes.postMessage({ level: "warn", text, facts: {} });
-  const receiveOne = (mail: Mailbox["applier"]): readonly Post[] => receiveMail(progress, mail);
+  const applyTimes = createHistogram(0.000125, 18);
+  const receiveOne = timed((mail) => receiveMail(progress, mail), applyTimes);
   const receiveNow =
     setup.layout === "single" ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne;
   const loader =
@@ -107,6 +110,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     signed,
     loader,
     isSenderNear: ports.get("sender")?.isNear === true,
+    applyTimes,
     clockAheadMs: 0,
     statementsTimer: undefined,
   };
@@ -143,7 +147,15 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
       return {
         edges: shell.status(),
         counters: state?.counters ?? {},
-        facts: state === undefined ? {} : { ...describe(state), clockAheadMs: own.clockAheadMs, ...hosted },
+        facts:
+          state === undefined
+            ? {}
+            : {
+                ...describe(state),
+                clockAheadMs: own.clockAheadMs,
+                ...hosted,
+                apply_duration: durationsOf(own.applyTimes),
+              },
       };
     },
     stop: async () => {
@@ -166,6 +178,21 @@ function receiveMail(progress: Progress, mail: Mailbox["applier"]): readonly Pos
 }
 
 type Receive = (mail: Mailbox["applier"]) => readonly Post[];
+
+/** Measures from the start of applying entries until their answers are ready. */
+function timed(receiveOne: Receive, durations: Histogram): Receive {
+  let startedAt: number | undefined;
+  return (mail) => {
+    if (mail.kind === "apply") startedAt ??= performance.now();
+    const posts = receiveOne(mail);
+    const hasAnswered = mail.kind === "drained" || (mail.kind === "apply" && mail.tell);
+    if (hasAnswered && startedAt !== undefined) {
+      observe(durations, performance.now() - startedAt);
+      startedAt = undefined;
+    }
+    return posts;
+  };
+}
 
 /** Reports the processor time of commands that are applied at once. */
 function watched(receiveOne: Receive, report: (commands: number, ms: number) => void): Receive {

@@ -13,18 +13,24 @@ import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
+import { clearQueue, createQueueTimes, watchQueue } from "./queue-times.ts";
 import { startClock, stopClock, type TickClock, whileAwake } from "./tick-clock.ts";
 
 export function host({ setup, ports, notes }: Boot): ConsensusControl {
   let state: State | undefined;
   let clock: TickClock | undefined;
   const commits = createCommitTimes();
+  const poolTimes = createQueueTimes();
   const behaviour = {
     receive: (mail: Mailbox["consensus"]) => {
       if (state === undefined) throw new Error(`mail before the beginning: ${mail.kind}`);
       const loaded = state;
       const posts = whileAwake(clock, () => receive(loaded, mail));
       if (posts.length > 0) watchCommits(commits, posts, performance.now());
+      const { role, pool } = loaded.core;
+      // A follower's commands wait for the leader, not for a batch of its own.
+      if (role.kind !== "leader") clearQueue(poolTimes);
+      else watchQueue(poolTimes, mail.kind === "commands" ? mail.entries.count : 0, pool.waitingCount);
       return posts;
     },
   };
@@ -42,6 +48,7 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
   const moreFacts = (): object => ({
     catchUp: catchUp?.standing(),
     allocatedBytes: getHeapStatistics().total_allocated_bytes,
+    batch_wait_duration: durationsOf(poolTimes.histogram),
     commit_duration: durationsOf(commits.histogram),
   });
   return {

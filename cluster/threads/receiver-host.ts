@@ -19,8 +19,10 @@ import type { Listener } from "../../transport/listener.ts";
 import { runSoon } from "../../transport/turn.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { durationsOf } from "../status/histogram.ts";
 import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
 import { type ClientsLink, startClientsThread } from "./clients-link.ts";
+import { createQueueTimes, type QueueTimes, watchQueue } from "./queue-times.ts";
 import { createReaderLink, type ReaderLink } from "./reader-link.ts";
 import {
   createConnections,
@@ -73,6 +75,9 @@ type HostState = {
   /** When the receiver last got a `later` message, and the timer for the next one if something waits for it. */
   laterAt: number;
   laterTimer: NodeJS.Timeout | undefined;
+  /** The waits in the lane of commands, and how many of its arrivals they know of. */
+  readonly laneTimes: QueueTimes;
+  timedCommands: number;
   stopping: boolean;
 };
 
@@ -104,11 +109,13 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
     invalidAt: Number.NEGATIVE_INFINITY,
     laterAt: performance.now(),
     laterTimer: undefined,
+    laneTimes: createQueueTimes(),
+    timedCommands: 0,
     stopping: false,
   };
   const behaviour = {
     receive: (mail: Mailbox["receiver"]) => {
-      if (own.state !== undefined) return receive(own.state, mail);
+      if (own.state !== undefined) return receiveTimed(own, own.state, mail);
       if (mail.kind !== "drained") own.early.push(mail);
       return [];
     },
@@ -126,6 +133,7 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
       const facts = {
         ...(state === undefined ? {} : describe(state)),
         verifier: { ...verifier?.stats(), checkedHere },
+        lane_wait_duration: durationsOf(own.laneTimes.histogram),
       };
       return { edges: shell.status(), counters: state?.counters ?? {}, facts };
     },
@@ -140,6 +148,17 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
       shell.close();
     },
   };
+}
+
+/** Also measures the wait of commands in their lane, where they gather for the leader's next batch. */
+function receiveTimed(own: HostState, state: State, mail: Mailbox["receiver"]): readonly Post[] {
+  const posts = receive(state, mail);
+  // Frames that arrive together share one reading of the clock.
+  if (mail.kind === "frame" && mail.more) return posts;
+  const { arrived, commands } = state.lanes.commands;
+  watchQueue(own.laneTimes, arrived - own.timedCommands, commands);
+  own.timedCommands = arrived;
+  return posts;
 }
 
 function socketsFor({ sockets, clientsThread }: HostState, number: number): Sockets {

@@ -148,7 +148,7 @@ test.serial("flood", async (t) => {
 test.serial("latency", async (t) => {
   const line = "latency --nodes 1 --rates 50 --seconds 1 --warm-up 0 --runs 1 --keys 2 --accounts 10";
   const { rows, samples, settings } = await measured(t, line, {
-    pictures: ["latency", "latency-percentiles", "latency-gateway"],
+    pictures: ["latency", "latency-percentiles", "latency-stages", "latency-gateway"],
   });
   const rate = 50;
   const at = rows.filter(({ x }) => x === rate);
@@ -158,6 +158,9 @@ test.serial("latency", async (t) => {
     [...percentiles].sort((a, b) => a - b),
   );
   t.is(oneOf(at, "unanswered"), 0);
+  for (const stage of ["the log's syncs", "applying"]) t.true(oneOf(at, "median by stage", stage) > 0, stage);
+  const staged = rowsOf(at, "median by stage").reduce((sum, { value }) => sum + value, 0);
+  t.true(staged >= oneOf(at, "latency", "p50") - 1e-9, "the rest is shown");
   const answered = oneOf(at, "answered");
   t.true(answered < 2 * rate, `${answered} of ${rate} a second answered`);
   const curve = rowsOf(samples, "percentile curve", `${rate}/s`).map(({ value }) => value);

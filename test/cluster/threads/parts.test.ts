@@ -7,6 +7,7 @@ import { createHistogram, durationsOf, observe } from "../../../cluster/status/h
 import type { NodeSetup } from "../../../cluster/threads/boot.ts";
 import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit-times.ts";
 import { type Crew, startCrew } from "../../../cluster/threads/crew.ts";
+import { clearQueue, createQueueTimes, watchQueue } from "../../../cluster/threads/queue-times.ts";
 import { createStandstill } from "../../../cluster/threads/standstill.ts";
 import { readNodeConfig } from "../../../config/node-config.ts";
 import type { LogIndex } from "../../../wire/types.ts";
@@ -29,6 +30,30 @@ test("an entry counts once, when it is committed; a displaced one never", (t) =>
   watchCommits(times, [commit(6, 2)], 101);
   t.is(times.histogram.sum, 0.003);
   t.deepEqual(times.open, []);
+});
+
+test("each command counts with its own wait in a queue", (t) => {
+  const times = createQueueTimes();
+  const watch = (ms: number, arrived: number, waiting: number) =>
+    watchQueue(times, arrived, waiting, { now: () => ms });
+  const counted = () => [
+    times.histogram.counts.reduce((sum, count) => sum + count),
+    Math.round(1000 * times.histogram.sum),
+  ];
+  watch(0, 1, 0);
+  t.deepEqual(counted(), [1, 0], "one that leaves at once");
+  watch(10, 3, 3);
+  watch(12, 2, 5);
+  watch(20, 0, 1);
+  t.deepEqual(counted(), [5, 3 * 10 + 8]);
+  // Two commands return to the queue.
+  watch(21, 0, 3);
+  watch(22, 0, 0);
+  t.deepEqual(counted(), [8, 38 + 10 + 2 * 1]);
+  watch(30, 4, 4);
+  clearQueue(times);
+  watchQueue(times, 0, 0, { now: () => t.fail("nothing has changed") });
+  t.deepEqual([counted(), times.groups], [[8, 50], []]);
 });
 
 test("a duration counts in the first class that holds it, and none is lost", (t) => {
