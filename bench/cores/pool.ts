@@ -6,6 +6,7 @@ import type { Extents } from "../harness/measure-flood.ts";
 import { askProcess } from "../harness/measuring-process.ts";
 import type { Session } from "../harness/session.ts";
 import { inTurns } from "../harness/take-turns.ts";
+import type { AddRates } from "./figures.ts";
 import { mergedFigures, sliceCountOf, sliceSecondsMin, slicesOf } from "./slices.ts";
 
 export type PoolPlan = {
@@ -15,7 +16,6 @@ export type PoolPlan = {
   readonly counts: readonly number[];
   readonly runs: number;
   readonly extents: Extents;
-  readonly addRates: (count: number, run: number, figures: readonly CoresFigure[]) => void;
 };
 
 /** Time for all independent processes to start. */
@@ -37,7 +37,7 @@ export function estimatedPoolSeconds(plan: PoolPlan): number {
   return plan.runs * plan.counts.length * 2 * (seconds + warmUps);
 }
 
-export function measurePool(plan: PoolPlan, session: Session): Promise<void> {
+export function measurePool(plan: PoolPlan, addRates: AddRates, session: Session): Promise<void> {
   const { engine, signal } = session;
   const rounds = sliceCountOf({ seconds: poolSecondsOf(plan) }, sliceSecondsMin);
   const seconds = poolSecondsOf(plan) / rounds;
@@ -49,7 +49,7 @@ export function measurePool(plan: PoolPlan, session: Session): Promise<void> {
       const ofPool = await runOn(mask, { part: "pool", engine, threads, warmUpSeconds, seconds }, signal);
       figures.get(threads)?.push(...ofPool, ...(await runAlone(masks, engine, { warmUpSeconds, seconds }, signal)));
     }
-    for (const [threads, slices] of figures) plan.addRates(threads, run, mergedFigures(slices));
+    for (const [threads, slices] of figures) addRates(threads, run, mergedFigures(slices));
   });
 }
 

@@ -10,16 +10,23 @@ export function usableProcessors(): Checked<readonly number[]> {
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {
     const line = /^Cpus_allowed_list:\s*(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"));
-    return { ok: true, value: processorsOf(line?.[1] ?? "").toSorted((a, b) => siblingRank(a) - siblingRank(b)) };
+    const usable = processorsOf(line?.[1] ?? "");
+    return { ok: true, value: usable.toSorted((a, b) => siblingRank(a, usable) - siblingRank(b, usable)) };
   } catch {
     return { ok: false, reason: "/proc/self/status does not list the usable processors; this needs Linux" };
   }
 }
 
-/** 0 for the first hardware thread of a core. */
-function siblingRank(processor: number): number {
+/** The cores that these processors are hardware threads of. */
+export function physicalCoresOf(processors: readonly number[]): number {
+  return processors.filter((processor) => siblingRank(processor, processors) === 0).length;
+}
+
+/** 0 for the first usable hardware thread of a core. */
+function siblingRank(processor: number, usable: readonly number[]): number {
   const file = `/sys/devices/system/cpu/cpu${processor}/topology/thread_siblings_list`;
-  return existsSync(file) ? processorsOf(readFileSync(file, "utf8").trim()).indexOf(processor) : 0;
+  const siblings = existsSync(file) ? processorsOf(readFileSync(file, "utf8").trim()) : [];
+  return siblings.filter((sibling) => sibling < processor && usable.includes(sibling)).length;
 }
 
 /** Moves all threads of a running process to these processors. */

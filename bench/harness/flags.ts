@@ -104,6 +104,8 @@ export const faultNames = ["kill", "freeze", "slow"] as const;
 export type Fault = (typeof faultNames)[number];
 
 export const coresPartNames = ["validator", "cluster", "pool", "threads"] as const;
+/** The run of `cores` that shows scaling in five minutes. */
+export const shortCoresFlags = "--only validator,pool --workload demo --set threads.layout=spread";
 export type CoresPart = (typeof coresPartNames)[number];
 
 export const ratioGroupNames = [

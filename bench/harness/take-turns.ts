@@ -31,6 +31,8 @@ export type Entrant = {
   readonly turnSeconds?: number;
   /** If its turns sample the nodes, the warm-up does so too, since that code must be compiled as well. */
   readonly sampleEveryMs?: number | undefined;
+  /** Asked before each turn; true if earlier turns have made this entrant pointless. */
+  readonly isSkipped?: () => boolean;
   readonly measure: (cluster: VariantCluster, run: number) => Promise<void>;
 };
 
@@ -55,6 +57,7 @@ export async function takeTurns({ entrants, runs, warmUp: extent }: Turns, sessi
   };
   for (const entrant of entrants) cleaning.defer(() => stop(entrant));
   await inTurns(entrants, runs, session, async (entrant, run) => {
+    if (entrant.isSkipped?.()) return;
     const { name, variant, use, floods } = entrant;
     let stays = false;
     try {
@@ -120,8 +123,8 @@ async function resume(cluster: VariantCluster, flood: Flood): Promise<void> {
   });
 }
 
-export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, session: Session): number {
-  const staying = stayingOf(entrants, session);
+export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, session: Session, room?: Room): number {
+  const staying = stayingOf(entrants, session, room);
   let seconds = 0;
   for (const entrant of entrants) {
     const size = { nodes: entrant.variant.nodes, workload: entrant.use.workload };
@@ -143,14 +146,20 @@ function memoryOf({ variant, use }: Entrant): number {
   return (variant.nodes * (name === "demo" ? 200 : 400) + generators * 80) * 2 ** 20;
 }
 
+/** The memory and the open files that this machine has for clusters. */
+export type Room = { readonly bytesMax: number; readonly filesMax: number };
+
+export function readRoom(): Room {
+  return { bytesMax: Math.min(totalmem(), process.constrainedMemory() || Infinity), filesMax: openFilesLimit() };
+}
+
 /** The entrants whose clusters fit in half of the memory and of the open files, next to the largest of the others. */
-function stayingOf(entrants: readonly Entrant[], { hosts }: Session): Set<Entrant> {
+function stayingOf(entrants: readonly Entrant[], { hosts }: Session, room?: Room): Set<Entrant> {
   if (entrants.length === 1) return new Set(entrants);
   const staying = new Set<Entrant>();
   // Other machines run one cluster at a time.
   if (hosts !== undefined || !canSuspend) return staying;
-  const bytesMax = Math.min(totalmem(), process.constrainedMemory() || Infinity);
-  const filesMax = openFilesLimit();
+  const { bytesMax, filesMax } = room ?? readRoom();
   const shareOf = (entrant: Entrant): number =>
     Math.max(memoryOf(entrant) / bytesMax, openFilesOf(connectionsOf(entrant)) / filesMax);
   let taken = 0;

@@ -43,6 +43,8 @@ export type Point = {
   readonly order?: number;
   /** Bars of one group have the same colour. */
   readonly group?: string;
+  /** A bar that was computed and not measured is pale. */
+  readonly isEstimate?: boolean;
 };
 
 type Mark =
@@ -150,23 +152,31 @@ export function samplePoints(rows: readonly Row[]): Point[] {
 }
 
 function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, marks }: Panel): object {
-  const layer = marks.flatMap((mark) => layersOf(mark, x, y));
+  // The lines of a panel share one legend.
+  const hasLegend = marks.some(
+    ({ kind, points }) => kind === "line" && new Set(points.map(({ series }) => series)).size > 1,
+  );
+  const layer = marks.flatMap((mark) => layersOf(mark, x, y, hasLegend));
   return { title: { text: title, fontSize: 13, anchor: "start", frame: "group" }, width, height, layer };
 }
 
-function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
+function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
   const data = { values: mark.points };
-  const several = new Set(mark.points.map(({ series }) => series)).size > 1;
   const columns = mark.points.some(({ series }) => series.length > 24) ? 1 : 2;
-  const color = { field: "series", type: "nominal", sort: null, legend: several ? { columns } : null };
+  const color = { field: "series", type: "nominal", sort: null, legend: hasLegend ? { columns } : null };
   if (mark.kind === "bar") {
     const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
     const spread = { y: named, x: encode("min", y), x2: { field: "max" } };
     const grouped = mark.points[0]?.group === undefined ? {} : { color: { ...color, field: "group", legend: null } };
+    const pale = { opacity: { condition: { test: "datum.isEstimate", value: 0.35 }, value: 1 } };
     // A bar starts at zero, which a logarithmic axis does not have.
     const kind = y.scale === "log" ? { type: "point", filled: true, size: 70, opacity: 1 } : { type: "bar" };
     return [
-      { data, mark: { ...kind, color: colours[0] ?? "" }, encoding: { y: named, x: encode("y", y), ...grouped } },
+      {
+        data,
+        mark: { ...kind, color: colours[0] ?? "" },
+        encoding: { y: named, x: encode("y", y), ...grouped, ...pale },
+      },
       { data, mark: { type: "rule", color: "#444444" }, encoding: spread },
     ];
   }
@@ -213,7 +223,7 @@ function encode(field: string, { title, scale = "linear", values, min, max }: Ax
     type: "quantitative",
     scale: {
       type: scale,
-      nice: field !== "x" || (!log && values === undefined),
+      nice: field === "x" ? !log && values === undefined : !log || values === undefined,
       ...(log ? {} : { zero: values === undefined && min === undefined }),
       ...(values !== undefined && { padding: 12 }),
       ...(min !== undefined && { domainMin: min }),

@@ -5,7 +5,7 @@ import type { RunFile } from "./run-file.ts";
 import { spreadOf } from "./series.ts";
 
 /** A closed loop leaves short gaps, so a resource that limits it is not busy all the time. */
-const fullShare = 0.85;
+export const fullShare = 0.85;
 /** Batches wait for their syncs in sequence, so the disk dominates once they take half of the time. */
 const diskShare = 0.5;
 /** The leader's link also carries answers and packet headers, which are not counted, and a node may lead for only part of a run. */

@@ -21,6 +21,7 @@ import {
   nodesFlag,
   nodesMax,
   secondsFlag,
+  shortCoresFlags,
   sweepFlags,
   threadsFlag,
   toggle,
@@ -83,7 +84,10 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
   },
   docs: {
     brief: "Measured speed-up on 1 to all cores, and each thread's time for a command",
-    customUsage: [{ input: "--only validator", brief: "how far one node scales" }],
+    customUsage: [
+      { input: shortCoresFlags, brief: "how far one node scales, in five minutes" },
+      { input: "--only validator", brief: "in each layout of threads" },
+    ],
   },
 });
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
-import { pictures as coresPictures } from "../../bench/cores/figures.ts";
+import { pictures as coresPictures } from "../../bench/cores/pictures.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { microBenchmark } from "../../bench/micro.ts";
 import { jointPicture, labelsOf } from "../../bench/plot.ts";

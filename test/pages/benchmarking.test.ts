@@ -50,8 +50,13 @@ test.serial("seven nodes against four, with one down", async (t) => {
 });
 
 withMasks("one node by cores (needs taskset)", async (t) => {
+  t.deepEqual((await seriesOf(t, cores, `${small} --audit --cores 1`, "cores", "rate")).sort(), [
+    "independent processes",
+    "one validator, spread",
+    "verifier pool",
+  ]);
   t.deepEqual(
-    (await seriesOf(t, cores, `${audited} --cores 1`, "cores", "rate")).sort(),
+    (await seriesOf(t, section("Cores").join(""), `${audited} --cores 1`, "layouts", "rate")).sort(),
     ["packed", "single", "spread"].map((layout) => `one validator, ${layout}`),
   );
 });

@@ -1,0 +1,221 @@
+/** The pictures of `juno bench cores`: lines on logarithmic axes, or bars if there are only two counts. */
+import { aloneSeries, poolSeries } from "../harness/cores-part.ts";
+import { serialThreads } from "../harness/thread-times.ts";
+import { workloadTitle } from "../harness/workloads.ts";
+import { barPanel, type Panel, type Picture, type Point, picture, pointsOf } from "../report/charts.ts";
+import type { RunFile, Settings } from "../report/run-file.ts";
+import { ofMetric, type Summary } from "../report/series.ts";
+import { aboveIdealNotes, ceilingMetric, threadMetric, threadsName, validatorSeries } from "./figures.ts";
+
+const layoutTitles: Readonly<Record<string, string>> = {
+  [`${validatorSeries}, single`]: "one thread",
+  [`${validatorSeries}, packed`]: "three threads",
+  [`${validatorSeries}, spread`]: "a thread for each actor",
+};
+/** Two points would make every series a straight line. */
+const barCountsMax = 2;
+/** Room above the highest line of a logarithmic axis, for its label. */
+const headroom = 1.3;
+
+/** A cluster competes with its clients for the cores, so its speed-up is drawn apart from that of a node. */
+export function pictures(file: RunFile): Picture[] {
+  const isOfCluster = (name: string): boolean => name.startsWith(`${file.settings.nodes} nodes`);
+  const { cluster = [], others = [] } = Object.groupBy(file.summary, ({ series }) =>
+    isOfCluster(series) ? "cluster" : "others",
+  );
+  if (ofMetric(others, "speed-up").length === 0) return picturesOf(file);
+  return [
+    ...picturesOf({ ...file, summary: others }).map((drawn) => ({
+      ...drawn,
+      shows: (name: string) => (drawn.name === "cores" ? !isOfCluster(name) : name.includes("spread")),
+    })),
+    ...picturesOf({ ...file, summary: cluster }).map((drawn) => ({
+      ...drawn,
+      name: "cores-cluster",
+      shows: isOfCluster,
+    })),
+  ];
+}
+
+function picturesOf(file: RunFile): Picture[] {
+  const { setup, settings, summary } = file;
+  const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries));
+  const speedUps = ofMetric(summary, "speed-up");
+  const ceilings = ceilingsOf(summary);
+  const varied = String(settings.varied ?? "cores");
+  const isBars = countsOf([...rates, ...speedUps]).length <= barCountsMax;
+  const panels = [
+    ...(rates.length === 0 ? [] : [isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings)]),
+    ...(speedUps.length === 0 ? [] : [isBars ? speedUpBars(speedUps) : speedUpLines(speedUps, settings)]),
+  ];
+  const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
+    barPanel(
+      `${series}: ceiling ${rateText(median)}`,
+      ofMetric(summary, threadMetric).filter((one) => one.series === series),
+      ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
+    ),
+  );
+  const question = `How much do more ${varied} help?`;
+  return [
+    ...(panels.length === 0
+      ? []
+      : [picture("cores", setup, [question, ...loadsOf(file, "rate"), ...aboveIdealNotes(summary)], panels)]),
+    ...(threads.length === 0
+      ? []
+      : [picture("cores-threads", setup, ["Which thread limits a node?", ...loadsOf(file, "ceiling")], threads, 2)]),
+  ];
+}
+
+/** The lines that describe the series with this metric. */
+function loadsOf({ settings, summary }: RunFile, metric: string): string[] {
+  const has = (matches: (series: string) => boolean): boolean =>
+    ofMetric(summary, metric).some(({ series }) => matches(series));
+  const hasValidator = has((series) => series.startsWith(validatorSeries));
+  // The part `threads`, which gives a cluster's ceiling, keeps its checkpoints.
+  const skipped = settings.checkpoints === "skipped" ? "; no checkpoints" : "";
+  // Before version 0.7, each layout was its own base, and the run file had no such ceiling.
+  const hasCommonBase = hasValidator && metric === "rate" && ofMetric(summary, ceilingMetric).length > 0;
+  const base = hasCommonBase ? " The validator's base is one thread for all actors, with one verifying thread." : "";
+  return [
+    ...(settings.varied === threadsName
+      ? [`Cores cannot be chosen on this system, so every measurement has all of them.${base}`]
+      : []),
+    ...(hasValidator ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand${skipped}`] : []),
+    ...(has((series) => series === poolSeries)
+      ? [`The ${poolSeries} only checks signatures; ${aloneSeries} do the same, and show what the machine allows.`]
+      : []),
+    ...(has((series) => series.endsWith("batching"))
+      ? [
+          `${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores${metric === "rate" ? skipped : ""}`,
+        ]
+      : []),
+  ];
+}
+
+/** Of each layout. Run files before version 0.7 have only that of `spread`, from its threads' times. */
+function ceilingsOf(summary: readonly Summary[]): Summary[] {
+  const own = ofMetric(summary, ceilingMetric).filter(({ series }) => series.startsWith(validatorSeries));
+  if (own.length > 0) return own;
+  return ofMetric(summary, "ceiling")
+    .filter(({ series }) => series === validatorSeries)
+    .map((ceiling) => ({ ...ceiling, series: `${validatorSeries}, spread` }));
+}
+
+function rateLines(rates: readonly Summary[], ceilings: readonly Summary[], settings: Settings): Panel {
+  const counts = countsOf(rates);
+  const ends = [Math.min(...counts), Math.max(...counts)];
+  const points = pointsOf(rates.map(titled));
+  const limits = ceilings.map(titled).flatMap(({ series, median }) => ends.map((x) => ({ series, x, y: median })));
+  // Layouts that the same actor limits have similar ceilings, whose labels would overlap.
+  const highest = limits.toSorted((a, b) => b.y - a.y).slice(0, 1);
+  const labels = highest.map((point) => ({ ...point, series: `ceiling: ${rateText(point.y)}` }));
+  return linePanel(
+    {
+      title: `One validator${limits.length > 0 ? "; dashed: what its busiest thread allows" : ""}`,
+      unit: "commands/s",
+    },
+    [
+      { kind: "line", dots: true, points },
+      { kind: "line", dots: false, dashed: true, points: limits },
+      { kind: "label", align: "left", points: labels },
+    ],
+    counts,
+    settings,
+  );
+}
+
+function speedUpLines(speedUps: readonly Summary[], settings: Settings): Panel {
+  const counts = countsOf(speedUps);
+  const ideal = counts.map((x) => ({ series: "ideal", x, y: x / Math.min(...counts) }));
+  const title = `Speed-up; dashed: ${settings.varied === threadsName ? "ideal for verifying alone" : "ideal"}`;
+  return linePanel(
+    { title, unit: "times" },
+    [
+      { kind: "guide", points: ideal },
+      { kind: "line", dots: true, points: pointsOf(speedUps.map(titled)) },
+    ],
+    counts,
+    settings,
+  );
+}
+
+/** Both axes are logarithmic, and a line marks where second hardware threads begin. */
+function linePanel(
+  { title, unit }: { readonly title: string; readonly unit: string },
+  marks: Panel["marks"],
+  counts: readonly number[],
+  { varied = "cores", physicalCores }: Settings,
+): Panel {
+  const heights = marks.flatMap(({ points }) => points.flatMap(({ y, min = y, max = y }) => [min, max]));
+  const min = Math.min(...heights) / headroom;
+  const max = Math.max(...heights) * headroom;
+  const x = Number(physicalCores);
+  const border = [min, max].map((y) => ({ series: "second hardware threads →", x, y }));
+  const borderMarks: Panel["marks"] = [
+    { kind: "guide", points: border },
+    { kind: "label", align: "right", points: border.slice(0, 1) },
+  ];
+  return {
+    title,
+    x: { title: String(varied), scale: "log", values: counts },
+    y: { title: unit, scale: "log", min, max, values: ticksBetween(min, max) },
+    marks: [...marks.filter(({ points }) => points.length > 0), ...(x < Math.max(...counts) ? borderMarks : [])],
+  };
+}
+
+/** 1, 2 and 5 times the powers of ten, and more if that leaves fewer than three. */
+function ticksBetween(min: number, max: number): number[] {
+  const first = Math.floor(Math.log10(min));
+  const powers = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (_, i) => 10 ** (first + i));
+  const ticksOf = (steps: readonly number[]): number[] =>
+    powers.flatMap((power) => steps.map((step) => step * power)).filter((tick) => tick >= min && tick <= max);
+  const few = ticksOf([1, 2, 5]);
+  return few.length >= 3 ? few : ticksOf([1, 1.5, 2, 3, 4, 5, 7]);
+}
+
+function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Panel {
+  const bars = [...Map.groupBy(rates, ({ series }) => series)].flatMap(([series, measured]) => [
+    ...measured.map((rate) => barOf(rate, countText(rate))),
+    ...ceilings
+      .filter((ceiling) => ceiling.series === series)
+      .map((ceiling) => ({ ...barOf(ceiling, "estimated ceiling"), isEstimate: true })),
+  ]);
+  return barsPanel("One validator", "commands/s", bars);
+}
+
+function speedUpBars(speedUps: readonly Summary[]): Panel {
+  // A series' own base is always 1, and gets a bar only if the series has no other.
+  const isBase = ({ min, max }: Summary): boolean => min === 1 && max === 1;
+  const bars = [...Map.groupBy(speedUps, ({ series }) => series).values()]
+    .flatMap((all) => (all.every(isBase) ? all : all.filter((speedUp) => !isBase(speedUp))))
+    .map((speedUp) => barOf(speedUp, countText(speedUp)));
+  const counts = countsOf(speedUps);
+  const ideal = Number((Math.max(...counts) / Math.min(...counts)).toFixed(2));
+  return barsPanel(speedUps[0]?.xName === threadsName ? "Speed-up" : `Speed-up; ideal: ${ideal}`, "times", bars);
+}
+
+function barsPanel(title: string, unit: string, points: readonly Point[]): Panel {
+  const axis = { title: unit };
+  return { title, width: 240, height: 26 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
+}
+
+function barOf(figure: Summary, detail: string): Point {
+  const { series, x, median, min, max } = titled(figure);
+  return { series: `${series}: ${detail}`, group: series, x, y: median, min, max };
+}
+
+function countText({ x, xName }: Summary): string {
+  return `${x} ${x === 1 ? xName.replace(/s$/, "") : xName}`;
+}
+
+function titled(figure: Summary): Summary {
+  return { ...figure, series: layoutTitles[figure.series] ?? figure.series };
+}
+
+function countsOf(figures: readonly Summary[]): number[] {
+  return [...new Set(figures.map(({ x }) => Number(x)))].sort((a, b) => a - b);
+}
+
+function rateText(rate: number): string {
+  return `${Math.round(rate).toLocaleString("en")}/s`;
+}
