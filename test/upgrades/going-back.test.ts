@@ -1,9 +1,10 @@
-/** A node and a gateway of this version go back to version 0.3, and forward again. */
+/** A node and a gateway of this version go back to a released version, and forward again. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -11,6 +12,24 @@ import { eventually, junoEntry, makeCluster, oneThread } from "../e2e/cluster-pr
 import { bankOf } from "../gateway/bank.ts";
 import { askAt, startConfigured, tokenFor, writeConfig } from "../gateway/configured-gateway.ts";
 import { testWith, unpackReleased } from "./released.ts";
+
+const ready = (url: string) =>
+  eventually("the gateway", async () => (await askAt(`${url}/readyz`)).status === 200 || undefined);
+
+/** Waits until the gateway is ready. If it refuses to start, its `url` is empty. */
+async function runGateway(t: ExecutionContext, entry: string, file: string) {
+  const child = spawn(process.execPath, [entry, "gateway", "--config", file]);
+  const closed = once(child, "close");
+  t.teardown(() => child.kill() && closed);
+  let output = "";
+  child.stderr.on("data", (data) => (output += data));
+  const url = await eventually(
+    "its address",
+    async () => /"url":"(.*?)"/.exec(output)?.[1] ?? (child.stderr.closed ? "" : undefined),
+  );
+  if (url !== "") await ready(url);
+  return { url, output: () => output, stop: () => child.kill() && closed };
+}
 
 const released = "54c0e1fe";
 
@@ -45,20 +64,10 @@ testWith(
     };
 
     let url = "";
-    const ready = () =>
-      eventually("the gateway", async () => (await askAt(`${url}/readyz`)).status === 200 || undefined);
     const run = async (entry: string) => {
-      const child = spawn(process.execPath, [entry, "gateway", "--config", file]);
-      const closed = once(child, "close");
-      t.teardown(() => child.kill() && closed);
-      let output = "";
-      child.stderr.on("data", (data) => (output += data));
-      url = await eventually(
-        "its address",
-        async () => /"url":"(.*?)"/.exec(output)?.[1] ?? (child.stderr.closed ? "" : undefined),
-      );
-      if (url !== "") await ready();
-      return { output: () => output, stop: () => child.kill() && closed };
+      const gateway = await runGateway(t, entry, file);
+      url = gateway.url;
+      return gateway;
     };
     const send = (key: string, token?: string) =>
       askAt(`${url}/v1/commands`, { token, key, body: { call: pay(principal(1), "shop") } });
@@ -109,7 +118,7 @@ testWith(
     const again = await startConfigured(file);
     t.teardown(again.stop);
     url = again.url;
-    await ready();
+    await ready(url);
     const repeats = [
       send('"a \\"key\\""', ann),
       relay(),
@@ -124,3 +133,34 @@ testWith(
     t.is(await paid(), "5");
   },
 );
+
+testWith("f0ddd487", "going back to 0.6 needs no conversion, and no repeat pays twice", async (t) => {
+  t.timeout(300_000);
+  const cluster = await makeCluster(1, 2, 1, 5);
+  t.teardown(() => cluster.dispose());
+  const { dir } = cluster.layout;
+  const oldEntry = unpackReleased("f0ddd487", join(dir, "released"));
+  const file = writeConfig(join(dir, "own"), join(dir, "client1/config.toml"));
+  const { founding, pay, principal } = await bankOf(cluster);
+  const indexes: number[] = [];
+  for (const [round, entry] of [junoEntry, oldEntry, junoEntry].entries()) {
+    cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" }, entry);
+    await cluster.agreement();
+    {
+      await using client = await connect(join(dir, "client0/config.toml"));
+      if (round === 0) for (const command of founding) await client.sendAll([command]);
+      await client.sendAll(Array.from({ length: 110 }, (_, i) => `CreateAccount a${round}x${i}`));
+    }
+    const gateway = await runGateway(t, entry, file);
+    t.not(gateway.url, "", gateway.output());
+    const send = (key: number) =>
+      askAt(`${gateway.url}/v1/commands`, { key: `k${key}`, body: { call: pay(principal(1), "shop") } });
+    for (const [key, index] of indexes.entries()) t.like(await send(key), { status: 200, index });
+    indexes.push((await send(round)).index);
+    const { rows } = await askAt(`${gateway.url}/v1/tables/std/money.purse?atLeast=${indexes.at(-1)}`);
+    const shop = rows.find(({ key }: { key: [unknown, { name: string }] }) => key[1].name === "shop");
+    t.is(shop.value.amount, String(round + 1));
+    await gateway.stop();
+    t.is(await cluster.end(0, "SIGTERM"), 0);
+  }
+});

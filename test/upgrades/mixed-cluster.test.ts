@@ -9,6 +9,7 @@ const releases = [
   { version: "0.2", commit: "2f4031a", rules: 1 },
   { version: "0.4", commit: "c63d8f04", rules: 4 },
   { version: "0.5", commit: "44803890", rules: 5 },
+  { version: "0.6", commit: "f0ddd487", rules: 5 },
 ];
 
 for (const { version, commit, rules } of releases) {
