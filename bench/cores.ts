@@ -110,13 +110,14 @@ function runSettingsOf(plan: Plan, session: Session): Settings {
   const skipsCheckpoints =
     only.some((name) => name === "validator" || name === "cluster") &&
     !session.settings.has("consensus.checkpointEntries");
-  const physicalCores = processors === undefined ? Infinity : physicalCoresOf(processors);
+  const used = processors?.slice(0, Math.max(...counts)) ?? [];
+  const physicalCores = physicalCoresOf(used);
   return {
     ...settingsOf(hasCluster ? sharedWorkloadOf(flags, session) : validatorWorkload(flags)),
     validatorLoad: workloadTitle(settingsOf(validatorWorkload(flags))),
     nodes: hasCluster ? flags.nodes : 1,
     cores: counts,
-    ...(physicalCores < Math.max(...counts) && { physicalCores }),
+    ...(physicalCores < used.length && { physicalCores }),
     varied: xNameOf(plan),
     only,
     runs,
