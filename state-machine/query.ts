@@ -8,6 +8,7 @@ import { addedCommandOffset, checkAddedCommand, rulesOfAddedCommand } from "../h
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { type Checked, checkModule, type Imports } from "../hopper/check/module.ts";
 import { spendAllowance } from "../hopper/core/budget.ts";
+import { sizeCharges } from "../hopper/ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
 import type { Rules } from "../hopper/ir/rules.ts";
 import { type Compiled, compileByForm, createForms, type Forms, type Learning } from "../hopper/lower/forms.ts";
@@ -18,6 +19,7 @@ import type { Linked } from "../hopper/run/execution.ts";
 import { interpret } from "../hopper/run/interpret.ts";
 import { attempt, moduleNamed, renew } from "../hopper/run/machine.ts";
 import { cutAfter } from "../hopper/run/print/show.ts";
+import { spendResult } from "../hopper/run/steps.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Contracts } from "./contracts.ts";
 import { failed, type Outcome } from "./outcome.ts";
@@ -51,7 +53,8 @@ export function answerQuestion(contracts: Contracts, question: Question, now: nu
   const ran = attempt(machine, circumstances, false, (execution) => {
     const value = interpret(linked, command.body, [], execution);
     // Weighing and printing fault where a command could not return the value.
-    weight(value);
+    if (machine.rules.number < 6) weight(value);
+    else if (weight(value, sizeCharges.freeAnswerBytes) > sizeCharges.freeAnswerBytes) spendResult(execution, value);
     return shownValue(machine, value, command.result, linked.ir.shapes);
   });
   if (ran.failure !== undefined) return failed(faultText(ran));
@@ -145,7 +148,9 @@ function compileWithModule(parts: Parts): CompiledQuery {
   const text = `${before}${expression}\n`;
   const checkUnder = (number: number): Checked => checkModule(text, parts.ir.path, importsOf(parts), number);
   const present = checkUnder(rules.number);
-  const older = !present.ok && keepsOlderRules(parts) ? checkUnder(parts.module.rules) : undefined;
+  const hasLongDefault =
+    !present.ok && present.diagnostics.some(({ code, span }) => code === "long-default" && span.start >= before.length);
+  const older = !present.ok && !hasLongDefault && keepsOlderRules(parts) ? checkUnder(parts.module.rules) : undefined;
   // An error of the parser in the module's own text hides the query's errors of names and types.
   const isUnparsed = !present.ok && present.diagnostics.every(({ code }) => code === "after-rest");
   const result = older !== undefined && (older.ok || isUnparsed) ? older : present;

@@ -10,7 +10,7 @@ import { checkUpgrade } from "../../hopper/check/upgrade.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { isRenewable, renewsStandard } from "../../hopper/ir/standard-versions.ts";
 import { createLibrary, loadModule, pathOf } from "../../hopper/tools/load-modules.ts";
-import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { showDiagnostics, showWarnings } from "../../hopper/tools/show-diagnostics.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { publishedAlreadyText } from "../../state-machine/published-already.ts";
 import { importsAmong, type Recheck } from "../../state-machine/recheck.ts";
@@ -45,6 +45,7 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   if (flags.check && (flags.keys ?? flags.out ?? flags.until) !== undefined)
     this.process.stderr.write("warning: --keys, --until and --out were ignored: --check writes no file\n");
   if (flags.check) return checkAgainstCluster(this, flags, modules);
+  for (const module of modules) warnOfSpellings(this, modules, module);
   if (flags.keys === undefined && flags.out === undefined && flags.until === undefined)
     return withClient(this, flags, (client, signal) =>
       publishInOrder({ context: this, client, signal }, flags, modules),
@@ -52,6 +53,12 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   const [module, ...more] = modules;
   if (module !== undefined && more.length === 0) return propose(this, flags, module);
   return fail(this, exitCodes.usage, "several keys sign one module at a time: give one file");
+}
+
+function warnOfSpellings({ process }: Context, modules: readonly ModuleFile[], module: ModuleFile): void {
+  if (standardSource(module.path)?.text === module.text) return;
+  const loaded = loadModule(createLibrary(sourceFinder(modules)), module);
+  if (loaded.ok) process.stderr.write(showWarnings(loaded.module));
 }
 
 type Sender = { readonly context: Context; readonly client: JunoClient; readonly signal: AbortSignal };
@@ -190,6 +197,7 @@ async function checkAgainstCluster(context: Context, flags: SendFlags, modules: 
     const isUpgrade = module.path === "std/books" && binder.known.versions.has(module.path);
     const verdict = checkNext(context, binder, isUpgrade ? module : forRules(context, binder, module));
     if (!verdict.ok) return fail(context, exitCodes.failed, verdict.reason);
+    warnOfSpellings(context, modules, module);
     context.process.stdout.write(`${module.file}: ${verdict.value}; nothing was sent\n`);
     context.process.stderr.write(openProcs(binder, module.path));
   }
@@ -259,7 +267,8 @@ function whyOnlyAdmins({ known }: Binder, { path, text }: ModuleFile): string | 
 function whyRulesRefuse({ known, find, isListed }: Binder, source: ModuleFile): string | undefined {
   const rules = isListed ? known.rules.number : 1;
   const loaded = loadModule(createLibrary(find), source);
-  if (!loaded.ok) return undefined;
+  // The warnings have explained why rules 6 refuse misleading spellings.
+  if (!loaded.ok || rules >= 6) return undefined;
   const { used } = loaded.module.module;
   if (checkModule(source.text, source.path, (path) => used.find((one) => one.path === path), rules).ok)
     return undefined;

@@ -26,7 +26,7 @@ import {
 import { dealTokenStart } from "../../gateway/deals/deals-link.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
-import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { showDiagnostics, showWarnings } from "../../hopper/tools/show-diagnostics.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealCard } from "../../sdk/types.ts";
@@ -211,7 +211,7 @@ export type AllowFlags = PartyFlags & { readonly remove?: string; readonly outpu
 export const allow: Verb<AllowFlags, string[]> = verb(async (context, flags, ...sources) => {
   const { stdout, stderr } = context.process;
   const { folder } = partyFiles(context, flags);
-  for (const file of sources) allowContract(context, folder, readContract(file));
+  for (const file of sources) allowContract(context, folder, readContract(context, file));
   const { remove } = flags;
   if (remove !== undefined) {
     const found = folder
@@ -236,7 +236,7 @@ export function allowContract({ process }: Context, folder: DealFolder, contract
 }
 
 /** A module with all its imports, which a private machine accepts. */
-export function readContract(file: string, find: FindSource = sourceFinder()): DealContract {
+export function readContract(context: Context, file: string, find: FindSource = sourceFinder()): DealContract {
   const loaded = loadModule(createLibrary(find), must(readSource(file)));
   if (!loaded.ok)
     throw new Stop(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join("\n"));
@@ -244,9 +244,12 @@ export function readContract(file: string, find: FindSource = sourceFinder()): D
   const modules = [...loaded.imports, loaded.module].map(({ module, text }) => ({ path: module.path, source: text }));
   const contract = { rules: dealRules, path, hash, modules };
   const machine = openMachine(sha256, encodeContract(contract));
-  if (machine.ok) return contract;
+  if (machine.ok) {
+    for (const one of [...loaded.imports, loaded.module]) context.process.stderr.write(showWarnings(one));
+    return contract;
+  }
   if (find !== findStandardFirst && machine.reason.includes("PathOfStandardModule"))
-    return readContract(file, findStandardFirst);
+    return readContract(context, file, findStandardFirst);
   throw new Stop(`${file}: ${machine.reason}`);
 }
 

@@ -112,7 +112,7 @@ export type OpenFlags = Omit<StepFlags, "after"> & { readonly with?: readonly st
 export const open: Verb<OpenFlags, [string?]> = verb(async (context, flags, file) => {
   const gateway = dealGateway(context, flags);
   const { allowContract, readContract } = await import("./set-up.ts");
-  const contract = file === undefined ? undefined : readContract(file);
+  const contract = file === undefined ? undefined : readContract(context, file);
   const options = { ...optionsOf(flags), with: (flags.with ?? []).flatMap((names) => names.split(",")) };
   await gateway.request("/livez");
   if (contract !== undefined && flags.gateway === undefined)

@@ -1,13 +1,15 @@
 /** `juno hopper check`: checks the syntax and types of modules, and the rules for assets. */
 
-import type { BrokenModule } from "../../hopper/tools/load-modules.ts";
-import { neededRules } from "../../hopper/tools/needed-rules.ts";
+import type { Diagnostic } from "../../hopper/check/report.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
+import type { BrokenModule, LoadedModule } from "../../hopper/tools/load-modules.ts";
+import { checkUnder, neededRules } from "../../hopper/tools/needed-rules.ts";
 import { linesOf, positionAt } from "../../hopper/tools/places.ts";
 import type { Context } from "../context.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { loadFiles } from "./load-file.ts";
 
-export type HopperCheckFlags = { readonly output: OutputForm };
+export type HopperCheckFlags = { readonly output: OutputForm; readonly rules?: number };
 
 /** For programs, such as editors: lines and columns from 1, columns in characters. */
 type Item =
@@ -32,9 +34,16 @@ type Mistake = {
   readonly hint: string | null;
 };
 
-export function hopperCheck(this: Context, { output }: HopperCheckFlags, ...files: readonly string[]): void {
+export function hopperCheck(
+  this: Context,
+  { output, rules = newestRules }: HopperCheckFlags,
+  ...files: readonly string[]
+): void {
   const broken: BrokenModule[] = [];
-  const loaded = output === "table" ? loadFiles(this, files) : loadFiles(this, files, (one) => broken.push(one));
+  const loaded = loadFiles(this, files, {
+    mistakesOf: (module) => mistakesUnder(module, rules),
+    ...(output !== "table" && { report: (one: BrokenModule) => broken.push(one) }),
+  });
   const items: readonly Item[] = [
     ...loaded.map(({ module: one }) => {
       const { path, hash } = one.module;
@@ -46,6 +55,16 @@ export function hopperCheck(this: Context, { output }: HopperCheckFlags, ...file
     `${one.file}: ok, ${one.path} #"${one.hash}"${one.rules > 1 ? `, for clusters with rules ${one.rules}` : ""}`;
   const text = () => items.flatMap((one) => (one.ok ? shown(one) : [])).join("\n");
   this.process.stdout.write(renderItems(output, items, text));
+}
+
+function mistakesUnder(module: LoadedModule, rules: number): readonly Diagnostic[] {
+  const older = "for a cluster with older rules, `--rules 5` makes this a warning";
+  if (rules >= 6) return module.warnings.map((one) => ({ ...one, hint: `${one.hint}; ${older}` }));
+  const checked = checkUnder(module, rules);
+  if (!checked.ok) return checked.diagnostics;
+  if (neededRules(module) <= rules) return [];
+  const message = `this module or one of its imports needs rules ${neededRules(module)}`;
+  return [{ code: "newer-rules", message, span: { start: 0, end: 0 }, related: [] }];
 }
 
 function mistakesOf({ text, diagnostics }: BrokenModule): readonly Mistake[] {

@@ -1,6 +1,7 @@
 /** The verbs for writing contracts, with their flags and help texts. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import type { Context } from "../context.ts";
 import { typesCommand } from "../contract/application-commands.ts";
 import { outputFlag, textOf, wholeNumberIn } from "../flags.ts";
@@ -24,7 +25,20 @@ const filesArgument = {
 
 const checkCommand: Command<Context> = buildCommand<HopperCheckFlags, string[], Context>({
   loader: async () => (await import("./hopper-check.ts")).hopperCheck,
-  parameters: { flags: { output: outputFlag }, aliases: { o: "output" }, positional: filesArgument },
+  parameters: {
+    flags: {
+      output: outputFlag,
+      rules: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, newestRules),
+        brief: `The rules of your cluster; before rules 6, misleading spellings are only warnings (${newestRules})`,
+        placeholder: "number",
+        optional: true,
+      },
+    },
+    aliases: { o: "output" },
+    positional: filesArgument,
+  },
   docs: {
     brief: "Check modules, and print their hashes",
     customUsage: [

@@ -15,6 +15,7 @@ import {
 } from "vscode-languageserver/node.js";
 import { TextDocument } from "vscode-languageserver-textdocument";
 import { sourceFinder } from "../../client/find-source.ts";
+import { misleadingNotice } from "../../hopper/check/misleading.ts";
 import type { Span } from "../../hopper/syntax/tree.ts";
 import { type Analysis, analyse, definitionAt, hoverAt } from "../../hopper/tools/analysis.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
@@ -108,9 +109,18 @@ function rangeOf(document: TextDocument, { start, end }: Span): Range {
 }
 
 function diagnosticsOf(documents: Documents, document: TextDocument): Diagnostic[] {
-  return analysisOf(documents, document).diagnostics.map(({ code, message, span, expected, hint, related }) => ({
+  const { diagnostics, warnings } = analysisOf(documents, document);
+  const all = [
+    ...diagnostics.map((one) => ({ ...one, severity: DiagnosticSeverity.Error })),
+    ...warnings.map((one) => ({
+      ...one,
+      severity: DiagnosticSeverity.Warning,
+      message: `${one.message}\n${misleadingNotice}`,
+    })),
+  ];
+  return all.map(({ code, message, span, expected, hint, related, severity }) => ({
     range: rangeOf(document, span),
-    severity: DiagnosticSeverity.Error,
+    severity,
     source: "hopper",
     code,
     message: [message, expected && `expected: ${expected}`, hint && `hint: ${hint}`].filter(Boolean).join("\n"),

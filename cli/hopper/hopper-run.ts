@@ -4,6 +4,7 @@ import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
 import { startSession } from "../../hopper/tools/session.ts";
 import { showCalled } from "../../hopper/tools/show-called.ts";
+import { showWarnings } from "../../hopper/tools/show-diagnostics.ts";
 import { namesIn } from "../../hopper/tools/show-effects.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type Context, failInColor, hasColors } from "../context.ts";
@@ -36,6 +37,7 @@ export function hopperRun(
     failInColor(this, exitCodes.failed, session.refused);
     return;
   }
+  stderr.write(showWarnings(session.base, hasColors(this, stderr)));
   for (const line of first) {
     const ran = runLine(session, line);
     const why = "refused" in ran ? ran.refused : "called" in ran ? ran.called.outcome.failure?.name : undefined;

@@ -2,6 +2,7 @@
 
 import { dirname, isAbsolute, join } from "node:path";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
+import type { Diagnostic } from "../../hopper/check/report.ts";
 import {
   type BrokenModule,
   createLibrary,
@@ -9,7 +10,7 @@ import {
   loadModule,
   type Source,
 } from "../../hopper/tools/load-modules.ts";
-import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { showDiagnostics, showWarnings } from "../../hopper/tools/show-diagnostics.ts";
 import { type Context, hasColors } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
@@ -18,11 +19,18 @@ export type LoadedFile = { readonly module: LoadedModule; readonly imports: read
 /** Called once for each file with mistakes, including used modules that were not given. */
 export type ReportBroken = (broken: BrokenModule) => void;
 
-/** Returns the modules without mistakes; reports the others, on stderr unless `report` is given, and sets the exit code. */
+export type LoadOptions = {
+  /** By default, mistakes go to stderr. */
+  readonly report?: ReportBroken;
+  /** Finds further mistakes in a module that has loaded. */
+  readonly mistakesOf?: (module: LoadedModule) => readonly Diagnostic[];
+};
+
+/** Returns the modules without mistakes, and prints their warnings; reports the others, and sets the exit code. */
 export function loadFiles(
   context: Context,
   files: readonly string[],
-  report: ReportBroken = showBroken(context),
+  { report = showBroken(context), mistakesOf = () => [] }: LoadOptions = {},
 ): readonly LoadedFile[] {
   const { stderr } = context.process;
   const sources: Source[] = [];
@@ -39,7 +47,12 @@ export function loadFiles(
   const reported = new Set<string>();
   const loaded = sources.flatMap((source): readonly LoadedFile[] => {
     const result = loadModule(library, source);
-    if (result.ok) return [result];
+    if (result.ok) {
+      const diagnostics = mistakesOf(result.module);
+      if (diagnostics.length > 0) report({ ...source, diagnostics });
+      else stderr.write(showWarnings(result.module, hasColors(context, stderr)));
+      return diagnostics.length > 0 ? [] : [result];
+    }
     for (const broken of result.broken) {
       if (!reported.has(broken.file)) report(broken);
       reported.add(broken.file);

@@ -25,7 +25,9 @@ export function rulesOfAddedCommand(module: CheckedModule, rules: number): numbe
  */
 export function checkAddedCommand(module: CheckedModule, text: string, rules: number): CoreCommand | undefined {
   return underRules(rulesOfAddedCommand(module, rules), () => {
-    const { tree, diagnostics } = parseModule(`${beforeCommand}${text}`);
+    const { tree, diagnostics, misleading } = parseModule(`${beforeCommand}${text}`);
+    // The command is a query, whose first line has lost its indentation. It cannot write, so the order of its fields hardly matters.
+    if (misleading.some(({ code }) => code === "long-default")) return undefined;
     const [node, another] = tree.declarations;
     if (diagnostics.length > 0 || tree.uses.length > 0 || node?.kind !== "command" || another !== undefined)
       return undefined;

@@ -28,6 +28,7 @@ import { observer } from "./observer.ts";
 import { inferAbs, inferExtreme } from "./operator.ts";
 import { refusePrivate } from "./pattern.ts";
 import { inferUpdate } from "./record-update.ts";
+import type { WrittenField } from "./report.ts";
 import { badMap } from "./types.ts";
 import { unify } from "./unify.ts";
 import { valueIn } from "./values.ts";
@@ -296,14 +297,18 @@ export function checkFields(
       body.report.error("field-twice", name.span, `the field \`${name.name}\` is given twice`);
     }
   }
-  return declared.flatMap(({ name, type }, i) => {
+  const fields: WrittenField[] = [];
+  for (const [i, { name, type }] of declared.entries()) {
     const field = given.find((g) => g.name.name === name);
-    if (field !== undefined) {
-      return [checkNamed(body, field.value ?? { kind: "name", name, span: field.name.span }, type, holes[i])];
+    if (field === undefined) {
+      body.report.error("missing-field", span, `the field \`${name}\` of ${owner} is left out`, {
+        expected: showType(type),
+      });
+      continue;
     }
-    body.report.error("missing-field", span, `the field \`${name}\` of ${owner} is left out`, {
-      expected: showType(type),
-    });
-    return [];
-  });
+    const term = checkNamed(body, field.value ?? { kind: "name", name, span: field.name.span }, type, holes[i]);
+    fields.push({ name, span: field.name.span, term });
+  }
+  if (fields.some(({ name }, i) => name !== given[i]?.name.name)) body.report.reordered.push(fields);
+  return fields.map(({ term }) => term);
 }

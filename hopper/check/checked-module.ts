@@ -1,6 +1,7 @@
 /** A module without errors, and what other modules see of it. */
 import type { CoreLaw, CoreModule, CoreTest, Effects, Migration } from "../core/module.ts";
 import type { DataType } from "../core/type.ts";
+import type { Signals } from "./field-order.ts";
 import type { Names, Value } from "./names.ts";
 
 export type CheckedModule = {
@@ -18,6 +19,7 @@ export type CheckedModule = {
   readonly names: Names;
   /** By index of the function. */
   readonly effects: readonly Effects[];
+  readonly signals: readonly Signals[];
   readonly tests: readonly CoreTest[];
   readonly laws: readonly CoreLaw[];
   readonly migrations: readonly Migration[];

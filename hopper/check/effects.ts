@@ -63,7 +63,7 @@ function addTables(tables: Map<string, Ref>, more: readonly Ref[]): void {
   for (const ref of more) tables.set(refKey(ref), ref);
 }
 
-function refKey(ref: Ref): string {
+export function refKey(ref: Ref): string {
   return `${ref.hash ?? ""}/${ref.index}`;
 }
 
@@ -85,7 +85,7 @@ export function cycles(calls: readonly ReadonlySet<number>[]): readonly Readonly
 }
 
 /** Strongly connected components, callees first (Tarjan, 1972). The number of declarations bounds the recursion. */
-function groupsOf(calls: readonly ReadonlySet<number>[]): readonly (readonly number[])[] {
+export function groupsOf(calls: readonly ReadonlySet<number>[]): readonly (readonly number[])[] {
   const groups: number[][] = [];
   const open: number[] = [];
   /** The position of each visited function in `open`; infinite once its group is complete. */

@@ -42,6 +42,7 @@ import { observer } from "./observer.ts";
 import { inferBinary, inferUnary } from "./operator.ts";
 import { readPattern, refuseTwice, requireAll, takeApart } from "./pattern.ts";
 import { inferScan } from "./scan.ts";
+import { sharedType } from "./shared-type.ts";
 import { inferBlock } from "./statement.ts";
 import { inferTable } from "./table.ts";
 import { unify } from "./unify.ts";
@@ -140,23 +141,6 @@ function inferForm(body: Body, expr: Expr, want: Type | null): Typed {
 /** Returns the expected type if the part has it, widened if necessary, so that the parts of tuples and lists agree. */
 function inferExact(body: Body, expr: Expr, want: Type | null): Typed {
   return want === null ? inferExpr(body, expr, null) : { term: check(body, expr, want), type: want };
-}
-
-/** The first branch that returns determines the type of all. */
-function sharedType(want: Type | null): {
-  readonly branch: (body: Body, expr: Expr) => Term;
-  readonly found: () => Type;
-} {
-  let type = want;
-  return {
-    branch: (body, expr) => {
-      if (type !== null) return check(body, expr, type);
-      const first = inferExpr(body, expr, null);
-      if (resolve(first.type).kind !== "wrong") type = first.type;
-      return first.term;
-    },
-    found: () => type ?? wrong,
-  };
 }
 
 function inferName(body: Body, expr: Extract<Expr, { kind: "name" }>, want: Type | null): Typed {

@@ -65,3 +65,9 @@ export function isLiteral(expr: Expr): boolean {
   if (expr.kind === "unary") return expr.operator === "-" && expr.of.kind === "number";
   return expr.kind === "number" || expr.kind === "text" || expr.kind === "bytes" || expr.kind === "time";
 }
+
+/** True for a number that is written with `.` or `%`. */
+export function isFraction(expr: Expr): boolean {
+  const number = expr.kind === "unary" ? expr.of : expr;
+  return number.kind === "number" && number.isExact;
+}

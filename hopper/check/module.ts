@@ -15,6 +15,8 @@ import { calleesIn } from "./callees.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { declareTypes, readEvent, readSignature, readTable } from "./declare.ts";
 import { inferEffects, noEffects } from "./effects.ts";
+import { inferSignals, misorderedFields, type Signals } from "./field-order.ts";
+import { isMisleading } from "./misleading.ts";
 import { hashModule } from "./module-hash.ts";
 import { type Dependent, declareName, type FunctionEntry, type Names, startNames, type Value } from "./names.ts";
 import { readValue } from "./read-value.ts";
@@ -63,13 +65,20 @@ function* checkSource(source: string, name: string, imports: Imports, meter: Met
   const parsed = parseModule(source);
   if (parsed.diagnostics.length > 0) return { ok: false, diagnostics: parsed.diagnostics };
   yield;
-  const check = (isDependent: boolean): Stages<Checked> => checkParsed(parsed.tree, name, imports, isDependent, meter);
+  const checked = yield* checkWithLeastTypes(parsed.tree, name, imports, meter);
+  if (parsed.misleading.length === 0) return checked;
+  return { ok: false, diagnostics: byPosition([...parsed.misleading, ...(checked.ok ? [] : checked.diagnostics)]) };
+}
+
+/** Lets types name values only if the module needs that. */
+function* checkWithLeastTypes(tree: Module, name: string, imports: Imports, meter: Meter): Stages<Checked> {
+  const check = (isDependent: boolean): Stages<Checked> => checkParsed(tree, name, imports, isDependent, meter);
   if (checkerRules() < 2) return yield* check(false);
-  const { declarations, uses } = parsed.tree;
+  const { declarations, uses } = tree;
   const isDependent = uses.some(({ path, hash }) => imports(path.name, hash?.name ?? null)?.isDependent === true);
   if (isDependent || declarations.some(takesValues)) return yield* check(true);
   const plain = yield* check(false);
-  if (plain.ok) return plain;
+  if (plain.ok || plain.diagnostics.every(isMisleading)) return plain;
   // Values in types only add steps.
   const isOverBudget = checkerRules() >= 3 && plain.diagnostics.some(({ code }) => code === "too-long");
   return isOverBudget ? plain : yield* check(true);
@@ -109,8 +118,12 @@ function* checkParsed(
       hint: "its types or matches grow too large",
     });
   const found = checkerRules() >= 4 ? withoutRepeats(report.found) : report.found;
-  const diagnostics = found.toSorted((a, b) => a.span.start - b.span.start || a.span.end - b.span.end);
+  const diagnostics = byPosition(found);
   return module === null || diagnostics.length > 0 ? { ok: false, diagnostics } : { ok: true, module };
+}
+
+function byPosition(found: readonly Diagnostic[]): readonly Diagnostic[] {
+  return found.toSorted((a, b) => a.span.start - b.span.start || a.span.end - b.span.end);
 }
 
 /** The body of a case is checked once for each of its alternatives. */
@@ -194,10 +207,33 @@ function* checkTree(tree: Module, report: Reporter, findModule: Imports, isDepen
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
-  const rest = { tests, laws, migrations, used: imported, isDependent, names, rules: checkerRules() };
+  const signals = report.found.length > 0 ? [] : checkFieldOrder(report, functions, imported);
+  const rest = { tests, laws, migrations, used: imported, isDependent, names, rules: checkerRules(), signals };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   yield;
   return seal(core, entries, rest);
+}
+
+/** Returns the signals of the functions under any rules, since a module of later rules may import this one. */
+function checkFieldOrder(
+  report: Reporter,
+  functions: readonly CoreFunction[],
+  imported: readonly CheckedModule[],
+): readonly Signals[] {
+  const modules = new Map(imported.map((module) => [module.hash, module]));
+  const ofImport = ({ hash, index }: Ref): Signals | undefined => modules.get(hash ?? "")?.signals[index];
+  const signals = inferSignals(
+    functions.map(({ body }) => body),
+    ofImport,
+  );
+  if (checkerRules() < 6) return signals;
+  const found = misorderedFields(report.reordered, {
+    effects: ({ hash, index }) =>
+      (hash === null ? functions[index]?.effects : modules.get(hash)?.effects[index]) ?? noEffects,
+    signals: (ref) => (ref.hash === null ? signals[ref.index] : ofImport(ref)),
+  });
+  report.found.push(...found);
+  return signals;
 }
 
 /** Lets types call the module's functions before these are declared. A built-in name of rules 2 keeps its meaning until then. */
@@ -249,7 +285,7 @@ const unnamed = {
 function seal(
   core: CoreModule,
   entries: readonly FunctionEntry[],
-  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "names" | "rules">,
+  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "names" | "rules" | "signals">,
 ): CheckedModule {
   const { bytes, hash, codeHash } = hashModule(core, rest.migrations, rest.rules);
   core.owner.hash = hash;

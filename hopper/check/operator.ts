@@ -18,8 +18,9 @@ import type { BinaryOperator, Expr } from "../syntax/tree.ts";
 import { adviceOnNamesakes } from "./advice.ts";
 import { adviceOnOperands } from "./advice-on-conversions.ts";
 import { type Body, branches, check, expectType, type Typed } from "./body.ts";
-import { isLiteral, readLiteral } from "./literal.ts";
+import { isFraction, isLiteral, readLiteral } from "./literal.ts";
 import { observer } from "./observer.ts";
+import { asHint } from "./shared-type.ts";
 import { unify } from "./unify.ts";
 import { assume } from "./values.ts";
 
@@ -100,12 +101,14 @@ export function inferAbs(body: Body, expr: Expr, span: Span): Typed {
 
 /** A literal adopts the type of the other operand. */
 function operands(body: Body, expr: Binary, want: Type | null): readonly [Typed, Typed] {
-  if (isLiteral(expr.left) && !isLiteral(expr.right)) {
+  const isFrom6 = checkerRules() >= 6;
+  const adopts = !isLiteral(expr.right) || (isFrom6 && isFraction(expr.right) && !isFraction(expr.left));
+  if (isLiteral(expr.left) && adopts) {
     const right = body.infer(body, expr.right, null);
     return [body.infer(body, expr.left, right.type), right];
   }
   const left = body.infer(body, expr.left, isLiteral(expr.left) && isArithmetic(expr.operator) ? want : null);
-  return [left, body.infer(body, expr.right, left.type)];
+  return [left, body.infer(body, expr.right, isFrom6 ? asHint(left.type) : left.type)];
 }
 
 function isArithmetic(operator: BinaryOperator): boolean {

@@ -1,6 +1,6 @@
 /** Collects the errors of a module, so that one run reports several. */
 import { extraStep } from "../core/budget.ts";
-import type { Span } from "../core/term.ts";
+import type { Span, Term } from "../core/term.ts";
 import { isOpen, type Type } from "../core/type.ts";
 
 export type Diagnostic = {
@@ -19,8 +19,13 @@ export type Details = {
   readonly related?: readonly { readonly span: Span; readonly message: string }[];
 };
 
+/** A field of a record or an event. `span` is that of its name. */
+export type WrittenField = { readonly name: string; readonly span: Span; readonly term: Term };
+
 export type Reporter = {
   readonly found: Diagnostic[];
+  /** The fields of each record and event that lists them in another order than its declaration, in the declared order (field-order.ts). */
+  readonly reordered: (readonly WrittenField[])[];
   readonly error: (code: string, span: Span, message: string, details?: Details) => void;
   /** Runs a check now, or once all types of the declaration are known. */
   readonly whenKnown: (type: Type, check: () => void) => void;
@@ -36,6 +41,7 @@ export function startReport(): Reporter {
   const waiting: (() => void)[] = [];
   return {
     found,
+    reordered: [],
     error: (code, span, message, details = {}) => {
       found.push({ code, message, span, related: [], ...details });
       extraStep(errorSteps + message.length);

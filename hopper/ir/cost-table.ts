@@ -130,3 +130,13 @@ export const surcharges = {
   /** For `self`, which was free. */
   self: 2,
 } as const;
+
+/** From rules 6 on, for work on large values. */
+export const sizeCharges = {
+  /** A number in an outcome costs the square of its limbs, divided by this: printing its digits takes quadratic time. */
+  squaredLimbsPerGas: 8,
+  /** The first use of a row may have to decode it. Beyond this weight, that costs as much as writing. */
+  freeRowBytes: 4096,
+  /** The result of a query is free up to this weight, and beyond it costs as much as that of a command. */
+  freeAnswerBytes: 1024,
+} as const;

@@ -11,6 +11,7 @@ import {
   costTable,
   limits,
   looseBounds,
+  sizeCharges,
   surcharges,
   tightBounds,
 } from "./cost-table.ts";
@@ -32,7 +33,10 @@ export const rules4: Rules = { number: 4, costs: costTable, bounds: tightBounds 
 /** Loops that stop early, corrected gas costs, and clocks that count again once corrected: docs/hopper/rules.md. */
 export const rules5: Rules = { number: 5, costs: costTable, bounds: correctedBounds };
 
-const known: readonly Rules[] = [rules1, rules2, rules3, rules4, rules5];
+/** Work on a value ends with the gas, and the checker refuses spellings with a second meaning: docs/hopper/rules.md. */
+export const rules6: Rules = { number: 6, costs: costTable, bounds: correctedBounds };
+
+const known: readonly Rules[] = [rules1, rules2, rules3, rules4, rules5, rules6];
 
 /** The newest rules that this program knows, by number. */
 export const newestRules: number = known.length;
@@ -51,7 +55,8 @@ export function rulesOf(number: number): Rules {
 
 /** The costs and the limits, one on each line, in ASCII. From rules 2 on, the first line is the number of the rules. */
 export function costTableText({ number, costs, bounds }: Rules): string {
-  const tables = number >= 3 ? [costs, limits, bounds, guardCosts, number >= 5 ? surcharges : {}] : [costs, limits];
+  const later = [number >= 5 ? surcharges : {}, number >= 6 ? sizeCharges : {}];
+  const tables = number >= 3 ? [costs, limits, bounds, guardCosts, ...later] : [costs, limits];
   const lines = tables.flatMap((table) => Object.entries(table)).map(([name, value]) => `${name} ${value}\n`);
   return `${number === 1 ? "" : `rules ${number}\n`}${lines.join("")}`;
 }

@@ -7,7 +7,7 @@
  */
 import { type BaseWanted, literalOf } from "../check/literal.ts";
 import { observingLiterals } from "../check/observer.ts";
-import { Unreadable } from "../check/reader/cursor.ts";
+import { startCursor, Unreadable } from "../check/reader/cursor.ts";
 import { readLiteralToken } from "../check/reader/expressions.ts";
 import { type LiteralToken, splitLiterals } from "../check/reader/tokens.ts";
 import { underRules } from "../core/checker-rules.ts";
@@ -150,7 +150,7 @@ function setConstants({ uses, fixed }: Entry<unknown>, tokens: readonly LiteralT
 /** Undefined for a literal that the parser refuses, such as `1%0`. */
 function exprOf({ kind, text, span }: LiteralToken): Expr | undefined {
   try {
-    return readLiteralToken({ tokens: [{ kind, text, span, starts: false, column: 0 }], at: 0, depth: 0, found: [] });
+    return readLiteralToken(startCursor([{ kind, text, span, starts: false, column: 0 }]));
   } catch (error) {
     if (error instanceof Unreadable) return undefined;
     throw error;

@@ -9,12 +9,18 @@
 
 import { guardCosts } from "../ir/guards.ts";
 import type { Pattern } from "../ir/ir.ts";
-import { equal, weight } from "./compare.ts";
+import { equal } from "./compare.ts";
 import { fault } from "./fault.ts";
 import { type Data, type List, principal, type Value } from "./value.ts";
 
 /** In the place of a label or of a parameter in braces, until the first guard that knows the value. */
 export const unknown: Value = { items: [] };
+
+type Payer = {
+  readonly gasLeft: number;
+  readonly spend: (gas: number) => void;
+  readonly weigh: (value: Value, bytesPerGas: number, gas: number) => number;
+};
 
 export class Assets {
   /** The number of assets that were created or taken from tables, and are not used up. */
@@ -25,9 +31,9 @@ export class Assets {
   /** The label that was weighed last: most commands compare one unit many times. */
   #weighed: Value = unknown;
   #weighedGas = 0;
-  readonly #payer: { readonly spend: (gas: number) => void };
+  readonly #payer: Payer;
 
-  constructor(payer: { readonly spend: (gas: number) => void }) {
+  constructor(payer: Payer) {
     this.#payer = payer;
   }
 
@@ -101,7 +107,7 @@ export class Assets {
 
   #chargeComparison(value: Value): void {
     if (value !== this.#weighed) {
-      const size = weight(value);
+      const size = this.#payer.weigh(value, guardCosts.bytesPerGas, this.#payer.gasLeft + this.#allowance);
       // Large values may consist of parts that are slow to weigh, so each further byte costs a gas more.
       this.#weighedGas = Math.ceil(size / guardCosts.bytesPerGas) + Math.max(0, size - guardCosts.cheapBytes);
       this.#weighed = value;

@@ -3,7 +3,7 @@ import { limits } from "../ir/cost-table.ts";
 import { isSurrogate, utf8Size } from "./codec/utf8.ts";
 import { fault } from "./fault.ts";
 import { bytesOf, compareInt } from "./primitives/integer.ts";
-import type { Bytes, Data, Dictionary, Int, List, Rat, Value } from "./value.ts";
+import type { Bytes, Data, Dictionary, List, Rat, Value } from "./value.ts";
 
 /** Both values were weighed. Each value has one form, so values are equal if their parts are. A migration compares two types. */
 export function equal(a: Value, b: Value): boolean {
@@ -78,35 +78,85 @@ function sameBefore(a: string, b: string, length: number): number {
  * The size of a value: the bytes of its texts and numbers, and one for each part. Costs of tables and events depend on it.
  * Every function that walks a value calls this first, for the faults TooLarge and DepthExceeded: parts may be shared, so a few steps can
  * build a value that takes forever to walk, and recursion uses the platform's stack.
+ *
+ * It stops as soon as the weight exceeds `most`, and then returns any larger number. Its time grows with the number of distinct parts,
+ * which a command has paid to build, while its results and faults do not depend on which parts are shared.
  */
-export function weight(value: Value, depth = 1): number {
-  if (typeof value === "number" || typeof value === "bigint") return weightOfInt(value);
+export function weight(value: Value, most: number = Number.POSITIVE_INFINITY): number {
+  if (typeof value === "number") return 4;
+  walk.steps = 0;
+  walk.known = undefined;
+  return weightOfPart(value, 1, most);
+}
+
+/** `height` is the number of levels below the part. */
+type Weighed = { readonly weight: number; readonly height: number };
+
+/** The state of the running `weight`: its work so far, the deepest level in the current part, and the parts that took long. */
+const walk: { steps: number; deepest: number; known: Map<Value, Weighed> | undefined } = {
+  steps: 0,
+  deepest: 0,
+  known: undefined,
+};
+
+/** Caching a part takes about as long as ten steps, so only long walks cache, and only the parts that took several times that. */
+const uncachedSteps = 128;
+const cachedPartSteps = 32;
+const bytesPerStep = 8;
+
+function weightOfPart(value: Value, depth: number, most: number): number {
+  if (typeof value === "number") return 4;
   if (typeof value === "boolean") return 1;
-  if (typeof value === "string") return 1 + utf8Size(value);
+  const { steps, deepest } = walk;
+  const known = walk.known?.get(value);
+  // A part that is too deep here is walked again, to find which fault comes first.
+  if (known !== undefined && depth + known.height <= limits.valueNesting) {
+    walk.deepest = Math.max(deepest, depth + known.height);
+    return known.weight;
+  }
+  // Texts and numbers are no level of their own.
+  walk.deepest = typeof value === "object" ? depth : depth - 1;
+  const sum = typeof value === "object" ? weightOfObject(value, depth, most) : weightOfScalar(value, most);
+  if (walk.steps > uncachedSteps && walk.steps - steps >= cachedPartSteps && depth > 1) {
+    walk.known ??= new Map();
+    walk.known.set(value, { weight: sum, height: walk.deepest - depth });
+  }
+  if (deepest > walk.deepest) walk.deepest = deepest;
+  return sum;
+}
+
+function weightOfScalar(value: string | bigint, most: number): number {
+  if (typeof value === "string" && value.length > most) return value.length;
+  const size = typeof value === "string" ? utf8Size(value) : bytesOf(value);
+  walk.steps += Math.floor(size / bytesPerStep);
+  return 1 + size;
+}
+
+function weightOfObject(value: Extract<Value, object>, depth: number, most: number): number {
   if (depth > limits.valueNesting) fault("DepthExceeded");
-  if (Array.isArray(value)) return weightOfAll(value as Data, depth);
+  if (Array.isArray(value)) return weightOfAll(value as Data, depth, most);
   if (isBytes(value)) return 1 + value.bytes.length;
-  if ("n" in value) return 1 + weightOfInt(value.n) + weightOfInt(value.d);
-  if ("items" in value) return weightOfAll(value.items, depth);
-  if ("captured" in value) return 40 + weightOfAll(value.captured, depth);
+  if ("n" in value) return 1 + weightOfPart(value.n, depth + 1, most) + weightOfPart(value.d, depth + 1, most);
+  if ("items" in value) return weightOfAll(value.items, depth, most);
+  if ("captured" in value) return 40 + weightOfAll(value.captured, depth, most);
   let sum = 1;
   for (const entry of (value as Dictionary).entries) {
-    sum += entry.order.length + weight(entry.value, depth + 1);
+    walk.steps++;
+    sum += entry.order.length + weightOfPart(entry.value, depth + 1, most - sum);
+    if (sum > most) break;
     if (sum > limits.valueBytes) fault("TooLarge");
   }
   return sum;
 }
 
-function weightOfInt(value: Int): number {
-  return typeof value === "number" ? 4 : 1 + bytesOf(value);
-}
-
-function weightOfAll(items: readonly Value[], depth: number): number {
+function weightOfAll(items: readonly Value[], depth: number, most: number): number {
   let sum = 1;
+  walk.steps += items.length;
   for (let i = 0; i < items.length; i++) {
     const item = items[i] ?? 0;
     // A shortcut for numbers: each tagged value has one.
-    sum += typeof item === "number" ? 4 : weight(item, depth + 1);
+    sum += typeof item === "number" ? 4 : weightOfPart(item, depth + 1, most - sum);
+    if (sum > most) break;
     if (sum > limits.valueBytes) fault("TooLarge");
   }
   return sum;

@@ -1,14 +1,15 @@
 /** One running command: its gas, depth and signers, its changes and its events. */
 
-import { type CostTable, limits, surcharges } from "../ir/cost-table.ts";
+import { type CostTable, limits, sizeCharges, surcharges } from "../ir/cost-table.ts";
 import type { IrModule } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
 import { Assets } from "./assets.ts";
-import { encodePrincipal } from "./codec/canonical.ts";
+import { bytesPerWeightMax, encodePrincipal, type WeigherOfAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import { fault } from "./fault.ts";
 import { hasSigned } from "./has-signed.ts";
 import type { Expectation } from "./moves.ts";
+import { gasOfStoredParts } from "./parts-gas.ts";
 import { policyLooksMax, policyOf } from "./policies.ts";
 import { Journal } from "./tables/journal.ts";
 import type { Seen, Table } from "./tables/table.ts";
@@ -22,7 +23,7 @@ export type Linked = {
   readonly lineage: string;
   readonly tables: readonly LinkedTable[];
   /** By event: computes the weight of all its fields together. */
-  readonly eventWeighers: readonly ((fields: readonly Value[]) => number)[];
+  readonly eventWeighers: readonly WeigherOfAll[];
   /** The modules that it imports directly, by hash in hex. */
   readonly modules: ReadonlyMap<string, Linked>;
   /** Finds the others, like any published module. A list of them in each module would grow with the square of a chain of imports. */
@@ -142,6 +143,32 @@ export class Execution {
     }
   }
 
+  /** The weight at which weighing stops, if each gas pays for so many bytes. Before rules 6, a fault of the value itself comes first. */
+  weightMax(bytesPerGas: number, gas: number = this.gasLeft): number {
+    return this.ground.rules.number >= 6 ? bytesPerGas * (gas + 1) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns a weight that was computed up to `most`, or faults with OutOfGas if it exceeds that. */
+  within(size: number, most: number): number {
+    if (size > most) this.spend(this.gasLeft + 1);
+    return size;
+  }
+
+  /** The weight of a value. The caller charges for it, at least one gas for so many bytes. */
+  weigh(value: Value, bytesPerGas: number, gas: number = this.gasLeft): number {
+    const most = this.weightMax(bytesPerGas, gas);
+    return this.within(weight(value, most), most);
+  }
+
+  canPayKey(bytes: number): boolean {
+    return bytes <= this.costs.writeBytesPerGas * this.gasLeft;
+  }
+
+  /** Faults only where `placeOf` would after decoding the row, since it differs between nodes which rows are decoded already. */
+  beforeDecoding(bytes: number): void {
+    this.within(bytes, bytesPerWeightMax * (sizeCharges.freeRowBytes + this.weightMax(this.costs.writeBytesPerGas)));
+  }
+
   /** Counts a walk over a value of this weight, and charges for what exceeds `visitedBytes`. */
   visit(size: number): void {
     const { visitedBytes, visitedByteGas } = this.ground.rules.bounds;
@@ -180,7 +207,7 @@ export class Execution {
     const [table] = one.tables;
     if (table === undefined) throw new Error("assert: a promise is about tables");
     let size = 0;
-    for (const account of one.accounts) size += accountBytes + table.weighKey([0, one.unit, account]);
+    for (const account of one.accounts) size += accountBytes + this.#weighPromised(table, [0, one.unit, account]);
     const ofTables = this.ground.rules.number >= 3 ? Math.floor(one.tables.length / promiseTables) : 0;
     const more = Math.floor(size / promiseBytes) + ofTables;
     this.spend(more * this.costs.movesRow);
@@ -190,6 +217,16 @@ export class Execution {
     this.promised += 1 + more;
     if (this.promises.length === 0) this.promises = [one];
     else this.promises.push(one);
+  }
+
+  /** From rules 6 on, a large unit and account cost as much as a key. */
+  #weighPromised(table: Table, key: Data): number {
+    const { writeBytesPerGas } = this.costs;
+    const most = surcharges.smallBytes + this.weightMax(writeBytesPerGas);
+    const size = this.within(table.weighKey(key, most), most);
+    if (size > surcharges.smallBytes && this.ground.rules.number >= 6)
+      this.spend(Math.ceil(size / writeBytesPerGas) + gasOfStoredParts(this, key, size));
+    return size;
   }
 
   /** Whether enough keys have signed for this principal. */
@@ -234,9 +271,10 @@ export class Execution {
 
   /** Charges for encoding a principal. */
   spendPrincipal(who: Data): void {
-    const size = weight(who);
+    const size = this.weigh(who, this.costs.textBytesPerGas);
     this.spend(Math.ceil(size / this.costs.textBytesPerGas));
     this.visit(size);
+    if (this.ground.rules.number >= 6) this.spend(gasOfStoredParts(this, who, size));
   }
 
   #bytesOf(who: Data): string {

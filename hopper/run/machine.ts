@@ -7,7 +7,6 @@ import type { IrCommand, IrModule } from "../ir/ir.ts";
 import { defaultRules, type Rules } from "../ir/rules.ts";
 import { decodeBy, type Encoded, type Reader, readerOf } from "./codec/decode.ts";
 import { limitGeneration } from "./codec/straight.ts";
-import { weight } from "./compare.ts";
 import { compile, runCompiled } from "./compiler/compile.ts";
 import {
   type Circumstances,
@@ -21,7 +20,7 @@ import { Fault, type FaultKind, fault, faultNumbers } from "./fault.ts";
 import { interpret } from "./interpret.ts";
 import { checkExpectations, checkMoves } from "./moves.ts";
 import { charge, createUsage, type Usage } from "./quota.ts";
-import { eventWeigher, refuseUnstorable } from "./steps.ts";
+import { eventWeigher, refuseUnstorable, spendResult } from "./steps.ts";
 import { type Home, homeOf } from "./tables/home.ts";
 import type { Change } from "./tables/journal.ts";
 import { createAppliedTable, createOwnTables, type OwnTables } from "./tables/own-tables.ts";
@@ -149,9 +148,7 @@ function executeIn(
     }
     const value = run(machine, linked, found.body, frame, execution);
     execution.assets.refuseDropped();
-    // The result is part of the outcome, like events.
-    const size = weight(value);
-    execution.spend(Math.floor(size / execution.costs.writeBytesPerGas));
+    const size = spendResult(execution, value);
     refuseUnstorable(value, size, found.withFunctions, found.result, linked.ir.shapes);
     return value;
   });

@@ -1,12 +1,12 @@
 /** Operations that both evaluators share: finding modules and tables, reading and writing rows, emitting events. */
 
-import { limits } from "../ir/cost-table.ts";
+import { limits, sizeCharges, surcharges } from "../ir/cost-table.ts";
 import type { IrEvent, IrFunction, NamedShape, Ref, Shape } from "../ir/ir.ts";
-import { bytesOfHex, encoderOf, weigherForAll } from "./codec/canonical.ts";
+import { bytesOfHex, bytesPerWeightMax, encoderOf, type WeigherOfAll, weigherForAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { gasOfStoredParts } from "./parts-gas.ts";
+import { gasOfStoredParts, spendDigits } from "./parts-gas.ts";
 import type { Row } from "./tables/row.ts";
 import type { Seen, Table } from "./tables/table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
@@ -43,10 +43,20 @@ export function placeOf(execution: Execution, seen: Seen, key: Value): Row {
   if (isClosedTo(seen)) refuse(seen);
   const { journal } = execution;
   const before = journal.usedBytes;
-  const row = journal.find(seen.table, key);
+  const { writeBytesPerGas } = execution.costs;
+  const isFrom6 = execution.ground.rules.number >= 6;
+  if (isFrom6) {
+    // By the gas limit, not the remaining gas: compiled code finds a row once for several uses, so a second search must not fault.
+    const most = execution.weightMax(writeBytesPerGas, execution.circumstances.gasLimit);
+    execution.within(seen.table.weighKey(key, most), most);
+  }
+  const row = journal.find(seen.table, key, execution);
   // The row may have to be decoded. The price must not depend on whether it was.
-  execution.visit(journal.usedBytes - before);
-  execution.spend(gasOfStoredParts(execution, row.value ?? unit, journal.usedBytes - before));
+  const size = journal.usedBytes - before;
+  execution.visit(size);
+  if (isFrom6 && size > sizeCharges.freeRowBytes)
+    execution.spend(Math.ceil((size - sizeCharges.freeRowBytes) / writeBytesPerGas));
+  execution.spend(gasOfStoredParts(execution, row.value ?? unit, size));
   row.keyGas = gasOfStoredParts(execution, key, row.bytes.length);
   return row;
 }
@@ -104,8 +114,21 @@ function mayBeUnstorable(size: number, withFunctions: boolean): boolean {
   return withFunctions || size * bytesPerWeightMax > limits.valueBytes;
 }
 
-/** A number of weight 4 may have 9 bytes, and a function of weight 41 may have 55. */
-const bytesPerWeightMax = 4;
+/** Charges for a result, which is part of the outcome like events, and returns its weight. */
+export function spendResult(execution: Execution, value: Value): number {
+  const { writeBytesPerGas } = execution.costs;
+  const size = execution.weigh(value, writeBytesPerGas);
+  execution.spend(Math.floor(size / writeBytesPerGas));
+  if (execution.ground.rules.number >= 6) spendShown(execution, value, size);
+  return size;
+}
+
+/** For the parts and digits of a value that an outcome shows. */
+function spendShown(execution: Execution, value: Value, size: number): void {
+  if (size <= surcharges.smallBytes) return;
+  execution.spend(gasOfStoredParts(execution, value, size));
+  spendDigits(execution, value, size);
+}
 
 /** Undefined if the row does not exist. */
 export function readRow(execution: Execution, row: Row): Value | undefined {
@@ -123,18 +146,27 @@ export function takeRow(execution: Execution, row: Row, key: Value): Value | und
   const { value } = row;
   if (value === undefined) return undefined;
   if (!execution.mayWrite) fault("BadArgument", "QueryWrites");
+  spendChange(execution, row, key);
   execution.journal.set(row, key, undefined, 0);
   return value;
 }
 
+/** The outcome shows the key of a changed row, and the value that it had. */
+function spendChange(execution: Execution, row: Row, key: Value): void {
+  spendDigits(execution, key, row.bytes.length);
+  spendDigits(execution, row.value ?? unit, row.weight);
+}
+
 export function putRow(execution: Execution, row: Row, key: Value, value: Value, exists: string | null): Value {
   const { table } = row;
-  const size = table.weigh(value);
+  const most = execution.weightMax(execution.costs.writeBytesPerGas);
+  const size = execution.within(table.weigh(value, most), most);
   execution.spend(
     execution.costs.write + row.keyGas + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas),
   );
   execution.visit(row.bytes.length + size);
-  execution.spend(gasOfStoredParts(execution, value, size));
+  spendShown(execution, value, size);
+  spendChange(execution, row, key);
   refuseUnstorable(value, size, table.shape.withFunctions, table.shape.value, table.shapes);
   if (!execution.mayWrite) fault("BadArgument", "QueryWrites");
   if (exists !== null && row.value !== undefined) fault(exists === "Exists" ? "Exists" : "Fail", exists);
@@ -147,22 +179,23 @@ export function emit(execution: Execution, module: Linked, event: Ref, fields: r
   const shape = home.ir.events[event.index];
   const weigh = home.eventWeighers[event.index];
   if (shape === undefined || weigh === undefined) throw new Error("assert: a module has the events that it tells");
-  const size = weigh(fields);
+  const most = execution.weightMax(execution.costs.writeBytesPerGas);
+  const size = execution.within(weigh(fields, most), most);
   if (mayBeUnstorable(size, shape.withFunctions))
     for (const [i, { shape: form }] of shape.fields.entries()) encoderOf(form, home.ir.shapes)(fields[i] ?? unit);
   execution.spend(execution.costs.emit + Math.ceil(size / execution.costs.writeBytesPerGas));
   execution.visit(size);
-  execution.spend(gasOfStoredParts(execution, { items: fields }, size));
+  spendShown(execution, { items: fields }, size);
   execution.emit({ module: home, event: event.index, fields });
   return unit;
 }
 
 /** Computes the weight of all fields of an event together. */
-export function eventWeigher({ fields }: IrEvent, shapes: readonly NamedShape[]): (values: readonly Value[]) => number {
+export function eventWeigher({ fields }: IrEvent, shapes: readonly NamedShape[]): WeigherOfAll {
   const forms = fields.map(({ shape }) => shape);
-  return weigherForAll(forms, shapes, (values) => {
+  return weigherForAll(forms, shapes, (values, most = Number.POSITIVE_INFINITY) => {
     let sum = 0;
-    for (const value of values) sum += weight(value);
+    for (const value of values) if (sum <= most) sum += weight(value, most - sum);
     return sum;
   });
 }

@@ -18,6 +18,8 @@ export type Analysis = {
   readonly find: FindSource;
   readonly tree: Module;
   readonly diagnostics: readonly Diagnostic[];
+  /** Misleading spellings in a module that has no other mistakes. */
+  readonly warnings: readonly Diagnostic[];
   /** Empty while the source has syntax errors. */
   readonly observed: readonly Observed[];
 };
@@ -48,7 +50,8 @@ export function analyse(source: Source, find: FindSource): Analysis {
     () => loadModule(library, source),
   );
   const own = loaded.ok ? [] : (loaded.broken.find(({ file }) => file === source.file)?.diagnostics ?? []);
-  return { source, find, tree, diagnostics: [...ofImports, ...own], observed };
+  const warnings = loaded.ok ? loaded.module.warnings : [];
+  return { source, find, tree, diagnostics: [...ofImports, ...own], warnings, observed };
 }
 
 function contains({ start, end }: Span, offset: number): boolean {

@@ -1,5 +1,6 @@
 /** Loads and checks a module and all its imports. The caller provides a function that finds sources. */
 import type { CheckedModule } from "../check/checked-module.ts";
+import { isMisleading } from "../check/misleading.ts";
 import { type Checked, checkModule } from "../check/module.ts";
 import { parseModule } from "../check/reader/parse.ts";
 import type { Diagnostic } from "../check/report.ts";
@@ -18,6 +19,8 @@ export type LoadedModule = Source & {
   readonly module: CheckedModule;
   /** Its direct imports. */
   readonly uses: readonly LoadedModule[];
+  /** Its misleading spellings. If it has any, it was checked under rules 5, and later rules refuse to publish it. */
+  readonly warnings: readonly Diagnostic[];
 };
 
 export type BrokenModule = Source & {
@@ -91,6 +94,10 @@ function load(
 
 const acceptedEarlier: ReadonlySet<string> = new Set(["after-rest", "constructor-name", "never-reached", "too-long"]);
 
+function isAcceptedEarlier(found: Diagnostic): boolean {
+  return acceptedEarlier.has(found.code) || isMisleading(found);
+}
+
 /** Undefined if only the imports have errors. */
 function readModule(
   library: Library,
@@ -118,12 +125,14 @@ function readModule(
   }
   const checkUnder = (rules: number): Checked =>
     checkModule(source.text, pathOf(source.text) ?? "", (path) => uses.get(path)?.module, rules);
-  const loadedAs = (module: CheckedModule): LoadedModule => ({ ...source, module, uses: [...uses.values()] });
   const checked = checkUnder(newestRules);
+  const warnings = checked.ok ? [] : checked.diagnostics.filter(isMisleading);
+  const loadedAs = (module: CheckedModule): LoadedModule => ({ ...source, module, uses: [...uses.values()], warnings });
   if (checked.ok) return loadedAs(checked.module);
   let older: Checked = checked;
   for (let rules = newestRules - 1; rules >= 3; rules--)
-    if (!older.ok && older.diagnostics.every(({ code }) => acceptedEarlier.has(code))) older = checkUnder(rules);
+    if (!older.ok && older.diagnostics.every(isAcceptedEarlier)) older = checkUnder(rules);
+  if (older.ok && warnings.length === checked.diagnostics.length) return loadedAs(older.module);
   const hintOf = (found: Diagnostic): Diagnostic => {
     if (found.code !== "unknown-module" || found.hint !== undefined) return found;
     const isRing = [...inRing].some((path) => found.message.includes(path));

@@ -1,5 +1,5 @@
 /** Finds the oldest rules under which a cluster accepts a module. */
-import { checkModule } from "../check/module.ts";
+import { type Checked, checkModule } from "../check/module.ts";
 import { newestRules } from "../ir/rules.ts";
 import type { LoadedModule } from "./load-modules.ts";
 
@@ -15,7 +15,12 @@ export function neededRules(loaded: LoadedModule): number {
   return rules;
 }
 
-function checksUnder({ text, module }: LoadedModule, rules: number): boolean {
-  const checked = checkModule(text, module.path, (path) => module.used.find((one) => one.path === path), rules);
-  return checked.ok && checked.module.codeHash === module.codeHash;
+function checksUnder(loaded: LoadedModule, rules: number): boolean {
+  const checked = checkUnder(loaded, rules);
+  return checked.ok && checked.module.codeHash === loaded.module.codeHash;
+}
+
+/** Checks a loaded module again under these rules, with the same imports. */
+export function checkUnder({ text, module }: LoadedModule, rules: number): Checked {
+  return checkModule(text, module.path, (path) => module.used.find((one) => one.path === path), rules);
 }

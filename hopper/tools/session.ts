@@ -110,6 +110,12 @@ export function compileLine(session: Session, text: string, line: string, offset
     });
     return { refused: shown.join("\n") };
   }
+  // As in a query, the indentation of a line is not the author's.
+  const misleading = loaded.module.warnings.filter(
+    ({ code, span }) => code !== "indentation" && offset <= span.start && span.start < offset + line.length,
+  );
+  if (misleading.length > 0)
+    return { refused: showDiagnostics("line", line, ofPiece(misleading, line.length, offset)) };
   for (const { module } of loaded.imports) {
     if (!machine.modules.has(module.hash)) install(machine, lowerModule(module, machine.rules), module.core.imports);
   }

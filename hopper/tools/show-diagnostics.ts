@@ -1,7 +1,9 @@
 /** Shows the errors of a module to people: position, underlined source, expectation and hint. */
+import { misleadingNotice } from "../check/misleading.ts";
 import type { Diagnostic } from "../check/report.ts";
 import type { Span } from "../core/term.ts";
 import { showCharacter } from "./columns.ts";
+import type { LoadedModule } from "./load-modules.ts";
 import { type Lines, linesOf, lineText, positionAt } from "./places.ts";
 
 export type ShowOptions = {
@@ -9,6 +11,7 @@ export type ShowOptions = {
   readonly color?: boolean;
   /** The most diagnostics to show. The others are only counted. */
   readonly most?: number;
+  readonly severity?: "error" | "warning";
 };
 
 const mostOf = 50;
@@ -27,23 +30,29 @@ export function showDiagnostics(
   file: string,
   source: string,
   diagnostics: readonly Diagnostic[],
-  { color = false, most = mostOf }: ShowOptions = {},
+  { color = false, most = mostOf, severity = "error" }: ShowOptions = {},
 ): string {
   const lines = linesOf(source);
   const paint: Paint = (style, text) => (color ? `\u001b[${codes[style]}m${text}\u001b[0m` : text);
-  const shown = diagnostics.slice(0, most).map((one) => showOne(file, lines, one, paint));
+  const shown = diagnostics.slice(0, most).map((one) => showOne(file, lines, one, paint, severity));
   const rest = diagnostics.length - most;
   return rest > 0 ? [...shown, `and ${rest} more mistakes in ${file}`].join("\n") : shown.join("\n");
 }
 
-function showOne(file: string, lines: Lines, found: Diagnostic, paint: Paint): string {
+/** The warnings about a module, with a line feed at the end; "" if it has none. */
+export function showWarnings({ file, text, warnings }: LoadedModule, color = false): string {
+  if (warnings.length === 0) return "";
+  return `${showDiagnostics(file, text, warnings, { color, severity: "warning" })}\n${file}: ${misleadingNotice}\n`;
+}
+
+function showOne(file: string, lines: Lines, found: Diagnostic, paint: Paint, severity: string): string {
   const { code, message, span, expected, hint, related } = found;
   const places = related.filter((one) => one.span.end > 0);
   const widest = Math.max(...[span, ...places.map((one) => one.span)].map((one) => positionAt(lines, one.start).line));
   const gutter = String(widest).length;
   const note = (word: string, text: string) => `${" ".repeat(gutter)} ${paint("note", `= ${word}`)} ${text}`;
   return [
-    `${placeOf(file, lines, span)}: ${paint("error", "error:")} ${message} [${code}]`,
+    `${placeOf(file, lines, span)}: ${paint("error", `${severity}:`)} ${message} [${code}]`,
     ...excerpt(lines, span, gutter, "^", "", paint),
     ...(expected === undefined ? [] : [note("expected:", expected)]),
     ...places.flatMap((one) => excerpt(lines, one.span, gutter, "-", ` ${one.message}`, paint)),

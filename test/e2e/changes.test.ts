@@ -31,8 +31,8 @@ test("clients, keys and nodes change while a cluster runs", async (t) => {
   // Its types name values.
   const early = await run(1, "contract", "publish", "std/money");
   t.regex(early.stderr, /needs newer rules than rules 1/);
-  const unknown = await run(2, "rules", "6");
-  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 6/);
+  const unknown = await run(2, "rules", "7");
+  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 7/);
   await run(0, "rules", "2");
   t.is((await run(0, "rules")).stdout, "rules 2 are in force\n");
   await run(0, "contract", "publish", "std/money");

@@ -35,15 +35,15 @@ async function together(t: ExecutionContext, keyFiles: string[], ...args: string
   return juno(t, 0, "contract", "submit", file);
 }
 
-test.serial("a node begins with rules 5, and refuses a damaged first entry", async (t) => {
+test.serial("a node begins with rules 6, and refuses a damaged first entry", async (t) => {
   const permit = readFileSync(at("node0/key.pem.unused"), "utf8");
   writeFileSync(at("node0/key.pem.unused"), permit.slice(0, -20));
   t.regex((await runJunoHere(["start", "--config", at("node0/config.toml")])).stderr, /key.pem.unused: is damaged/);
   writeFileSync(at("node0/key.pem.unused"), `\ufeff${permit.replaceAll("\n", "\r\n")}`, "utf16le");
   cluster.start(0);
   await cluster.leader();
-  t.is(await juno(t, 0, "rules"), "rules 5 are in force");
-  t.is(await juno(t, 0, "rules", "2"), "rules 5 are in force already");
+  t.is(await juno(t, 0, "rules"), "rules 6 are in force");
+  t.is(await juno(t, 0, "rules", "2"), "rules 6 are in force already");
   t.notRegex(await juno(t, 0, "status", "--timeout", "0"), /WARNING/);
 });
 

@@ -264,7 +264,7 @@ withBrowser("sells to a browser's own key, with a receipt that is checked offlin
 withNginx("serves the console behind nginx, with TLS and a token, under a path", async (t) => {
   const ledger = openLedger(env.GATEWAY);
   const seller = principalOf((await ledger.genesis()).clients.at(-1)?.publicKey ?? "");
-  t.is((await ledger.entries(1))[0]?.command, "rules 5");
+  t.is((await ledger.entries(1))[0]?.command, "rules 6");
   for (let i = 0; i < 20; i++)
     await ledger.send({
       module: "shop",

@@ -1,6 +1,6 @@
 /** A published module that newer rules would refuse keeps its hash and goes on running. */
 import test from "ava";
-import { rules4, rules5 } from "../../hopper/ir/rules.ts";
+import { rules4, rules5, rules6 } from "../../hopper/ir/rules.ts";
 import { publishedSources, startRecheck } from "../../state-machine/recheck.ts";
 import { call, keyedLedger, publish } from "./keyed-ledger.ts";
 
@@ -71,6 +71,41 @@ for (const rules of [1, 3, 4]) {
         t.regex(send("bank", publish(ends(pattern))).text, /nothing may follow `..`/);
       t.like(send("bank", publish(ends("[_, x, ..rest,]"))), { ok: true });
       t.regex(ask("status\ntwice(2)"), /^0 for/);
+      return restored().machine.stateHash();
+    });
+    t.deepEqual(hashes[0], hashes[1]);
+  });
+}
+
+const misleading = {
+  "part of the default": "find seen[0] or 1 + n",
+  "starts a new statement": "let m = 3\n    - n + 5",
+  "is computed before": "Pair { b = take seen[0] or 0, a = get seen[0] or 3 }.a",
+};
+
+for (const [flaw, body] of Object.entries(misleading)) {
+  test(`a misleading module of rules 5 is listed under rules 6, and keeps its meaning: ${flaw}`, (t) => {
+    const source = (path: string) => `module ${path} upgrade by @bank
+data Pair = Pair { a : Nat, b : Nat }
+table seen : Nat => Nat
+command go (n : Nat) =\n  ${body}\n`;
+    const first = keyedLedger(5);
+    t.like(first.send("bank", publish(source("old"))), { ok: true });
+    const go = call(source("old"), "go(2)");
+    const before = first.send("eve", go).text;
+    t.regex(before, /^3 for/);
+    first.machine.changeRules(rules6);
+    const { outdated, stopped } = startRecheck(rules6, publishedSources(first.machine.contracts.machine));
+    t.is(stopped.size, 0);
+    t.true([...outdated.values()].join().includes(flaw));
+    const hashes = [first, first.restored()].map(({ send, ask, restored }) => {
+      t.is(send("eve", go).text, before);
+      t.true(send("bank", publish(source("other"))).text.includes(flaw));
+      t.regex(ask("old\nget seen[1] or 0 + 1"), /does not check at 1:16: .* needs parentheses/);
+      t.regex(ask("old\nlet a = 1\n      a + 1"), /^2 for/);
+      // Queries of one form share their compiled code.
+      const sums = ["1 + 0.5", "1 + 5", "2 + 0.5"].map((sum) => ask(`old\n${sum}`).split(" ")[0]);
+      t.deepEqual(sums, ["3%2", "6", "5%2"]);
       return restored().machine.stateHash();
     });
     t.deepEqual(hashes[0], hashes[1]);

@@ -1,4 +1,5 @@
 /** A position in a list of tokens. */
+import { checkerRules } from "../../core/checker-rules.ts";
 import type { Expr, Name } from "../../syntax/tree.ts";
 import type { Diagnostic } from "../report.ts";
 import { adviceFor } from "./advice.ts";
@@ -9,6 +10,10 @@ export type Cursor = {
   at: number;
   depth: number;
   readonly found: Diagnostic[];
+  /** From rules 6 on: see misleading.ts. */
+  readonly misleading: Diagnostic[];
+  /** The `else`s of `if`s that start a line, in the order in which their branches end. `endAt` is the position behind the branch. */
+  readonly elses: { readonly token: Token; readonly endAt: number }[];
   /** The depth of the expression in front of the braces of a `for` or `match`, while it is read. */
   headDepth?: number | undefined;
   /** Collects the arguments of `before(…)` while an invariant is read. */
@@ -21,6 +26,10 @@ export class Unreadable extends Error {}
 const nestingMax = 256;
 /** A limit: the first errors are enough to start with. */
 const mistakesMax = 100;
+
+export function startCursor(tokens: readonly Token[]): Cursor {
+  return { tokens, at: 0, depth: 0, found: [], misleading: [], elses: [] };
+}
 
 export function peek(cursor: Cursor, ahead = 0): Token {
   const token = cursor.tokens[Math.min(cursor.at + ahead, cursor.tokens.length - 1)];
@@ -61,6 +70,12 @@ export function refuseLater(cursor: Cursor, what: string, hint: string): never {
 /** Reports a mistake that does not interrupt reading. */
 export function reportMistake(cursor: Cursor, found: Diagnostic): void {
   if (cursor.found.length < mistakesMax) cursor.found.push(found);
+}
+
+export function reportMisleading({ misleading }: Cursor, found: Diagnostic): void {
+  // Nested expressions end at the same token.
+  const isRepeat = misleading.at(-1)?.span.start === found.span.start;
+  if (checkerRules() >= 6 && !isRepeat && misleading.length < mistakesMax) misleading.push(found);
 }
 
 function stop(cursor: Cursor, found: Diagnostic): never {

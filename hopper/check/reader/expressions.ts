@@ -11,6 +11,7 @@ import type {
   Name,
   Statement,
 } from "../../syntax/tree.ts";
+import { misleading } from "../misleading.ts";
 import {
   type Cursor,
   endOf,
@@ -23,10 +24,17 @@ import {
   readList,
   readName,
   refuse,
+  reportMisleading,
   take,
   Unreadable,
 } from "./cursor.ts";
-import { refuseDanglingElse, refuseSecondLine } from "./indentation.ts";
+import {
+  refuseDanglingElse,
+  refuseSecondLine,
+  reportContinuation,
+  reportDanglingElse,
+  reportSecondLine,
+} from "./indentation.ts";
 import { readNumber, readText, readTime } from "./literals.ts";
 import { isConstructor, readPattern } from "./patterns.ts";
 import { atEnd, declarationWords, isBehindCase, readOrSkip } from "./recover.ts";
@@ -47,7 +55,10 @@ export function readBody(cursor: Cursor): Expr {
   const start = peek(cursor).span.start;
   const statements: Statement[] = [];
   const before = cursor.found.length;
+  let lastAt: number | undefined;
   while (!is(cursor, "}") && !atEnd(cursor)) {
+    if (lastAt !== undefined) reportContinuation(cursor, lastAt);
+    lastAt = cursor.at;
     const statement = readOrSkip(cursor, () => readLine(cursor));
     if (statement !== null) statements.push(statement);
   }
@@ -165,11 +176,24 @@ function readUnary(cursor: Cursor): Expr {
   return { kind: "unary", operator, of, span: { start, end: of.span.end } };
 }
 
-/** As after a `get`, `or` takes the operand on its left, and as much as possible on its right. */
+/** As after a `get`, `or` takes the operand on its left. */
 function withDefault(cursor: Cursor, of: Expr): Expr {
   if (checkerRules() < 4 || peek(cursor).starts || !take(cursor, "or")) return of;
-  const instead = nested(cursor, () => readBinary(cursor, 0));
+  const instead = nested(cursor, () => readDefault(cursor));
   return { kind: "or", of, instead, span: { start: of.span.start, end: instead.span.end } };
+}
+
+/** The expression after `or`. It extends as far as possible, so an operator in it appears to apply to the whole. */
+function readDefault(cursor: Cursor): Expr {
+  const value = readBinary(cursor, 0);
+  // The span of an expression in parentheses starts before that of its left operand.
+  if (value.kind === "binary" && value.span.start === value.left.span.start) {
+    const { operator, span } = value;
+    const message = `this \`${operator}\` is part of the default after \`or\`, which needs parentheses`;
+    const hint = `write \`(x or a) ${operator} b\` to apply it in both cases, or \`x or (a ${operator} b)\` to keep this meaning`;
+    reportMisleading(cursor, misleading("long-default", span, message, hint));
+  }
+  return value;
 }
 
 function readPostfix(cursor: Cursor): Expr {
@@ -214,9 +238,18 @@ function opensBody(cursor: Cursor): boolean {
   if (checkerRules() < 3 || cursor.headDepth !== cursor.depth || is(cursor, "..", 1) || is(cursor, "}", 1))
     return false;
   if (peek(cursor, 1).kind !== "word") return true;
+  if (checkerRules() >= 6 && is(cursor, ",", 2)) return startsCase(cursor);
   if (!is(cursor, "}", 2)) return !is(cursor, ",", 2) && !is(cursor, "=", 2);
   // `{ x }` may be either. It is a record if the head goes on.
   return !["{", ".", ",", ...levels.flat()].some((text) => is(cursor, text, 3));
+}
+
+/** True if the words and commas after a `{` are patterns. As fields of a record, they would lead to a `=` or to the `}`. */
+function startsCase(cursor: Cursor): boolean {
+  let ahead = 1;
+  while (peek(cursor, ahead).kind === "word" && is(cursor, ",", ahead + 1)) ahead += 2;
+  if (peek(cursor, ahead).kind === "word") ahead++;
+  return !is(cursor, "=", ahead) && !is(cursor, "}", ahead);
 }
 
 /** The `..old` with which a record may start. */
@@ -296,12 +329,14 @@ function readIf(cursor: Cursor, start: number): Expr {
   const yes = readBranch(cursor, () => readBinary(cursor, 0));
   let no: Expr | null = null;
   if (checkerRules() < 4 || is(cursor, "else")) {
-    expect(cursor, "else");
+    const token = expect(cursor, "else");
     const [noAt, isBare] = [cursor.at, atBareStatement(cursor)];
     no = readBranch(cursor, () => readExpr(cursor));
-    if (isBare) refuseSecondLine(cursor, ifAt, noAt);
+    (isBare ? refuseSecondLine : reportSecondLine)(cursor, ifAt, noAt);
+    if (token.starts) cursor.elses.push({ token, endAt: cursor.at });
   } else {
     refuseDanglingElse(cursor, yesAt);
+    reportDanglingElse(cursor, ifAt, yesAt);
     refuseSecondLine(cursor, ifAt, yesAt);
   }
   return { kind: "if", condition, yes, no, span: { start, end: endOf(cursor) } };
@@ -369,7 +404,7 @@ function readAccess(cursor: Cursor, kind: Access["kind"]): Expr {
 
 function readAbsent(cursor: Cursor): Absent | null {
   if (take(cursor, "else")) return { kind: "else", fault: readName(cursor) };
-  return take(cursor, "or") ? { kind: "or", value: readBinary(cursor, 0) } : null;
+  return take(cursor, "or") ? { kind: "or", value: readDefault(cursor) } : null;
 }
 
 function readParentheses(cursor: Cursor): Expr {

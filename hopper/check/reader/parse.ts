@@ -14,6 +14,7 @@ import {
   readName,
   refuse,
   refuseLater,
+  startCursor,
   take,
   Unreadable,
 } from "./cursor.ts";
@@ -22,7 +23,14 @@ import { readText } from "./literals.ts";
 import { atEnd, declarationWords, readOrSkip, skipBlock } from "./recover.ts";
 import { readTokens, refuseLongName } from "./tokens.ts";
 
-export function parseModule(source: string): { readonly tree: Module; readonly diagnostics: readonly Diagnostic[] } {
+export type Parsed = {
+  readonly tree: Module;
+  readonly diagnostics: readonly Diagnostic[];
+  /** Empty before rules 6. These leave the tree whole. */
+  readonly misleading: readonly Diagnostic[];
+};
+
+export function parseModule(source: string): Parsed {
   const { tokens, wrong } = readTokens(source);
   const nowhere = { start: 0, end: 0 };
   const empty: Module = {
@@ -32,8 +40,8 @@ export function parseModule(source: string): { readonly tree: Module; readonly d
     declarations: [],
     span: nowhere,
   };
-  if (tokens.length === 0) return { tree: empty, diagnostics: wrong };
-  const cursor: Cursor = { tokens, at: 0, depth: 0, found: [] };
+  if (tokens.length === 0) return { tree: empty, diagnostics: wrong, misleading: [] };
+  const cursor = startCursor(tokens);
   const read = <T>(part: () => T): T | null => {
     try {
       cursor.depth = 0;
@@ -60,7 +68,7 @@ export function parseModule(source: string): { readonly tree: Module; readonly d
     });
   }
   const tree = { ...empty, ...head, uses, declarations, span: { start: 0, end: source.length } };
-  return { tree, diagnostics: together(source, wrong, cursor.found) };
+  return { tree, diagnostics: together(source, wrong, cursor.found), misleading: cursor.misleading };
 }
 
 /** Sorts diagnostics by position, without those that follow from a wrong character on the same line. */

@@ -22,6 +22,7 @@ import { textOfRange, writeText } from "./byte-strings.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import { hasFewParts, haveFewParts } from "./few-parts.ts";
 import { type OfShape, perShape } from "./per-shape.ts";
+import { writePart, writeWhole } from "./shared-parts.ts";
 import { straightWeigher, straightWeigherOfAll, straightWriter } from "./straight.ts";
 import { bytesAtOnce, textOf, utf8, utf8Size } from "./utf8.ts";
 
@@ -41,31 +42,41 @@ function newEncoder(shape: Shape, shapes: readonly NamedShape[]): Encoder {
   const open = !hasFewParts(shape, shapes);
   return (value) => {
     // A shape with few parts bounds the size of its values.
-    if (open) weight(value);
-    const bytes = open ? withDeepKeys(() => write(value), limits.valueBytes) : write(value);
+    const size = open ? weight(value) : 0;
+    const bytes = open ? withDeepKeys(() => writeWhole(write, value, size), limits.valueBytes) : write(value);
     if (bytes.length > limits.valueBytes) fault("TooLarge");
     return bytes;
   };
 }
 
-/** Computes the weight of values of one shape. */
-export type Weigher = (value: Value) => number;
+/** The most canonical bytes for each unit of weight: a number of weight 4 may have 9 bytes, and a function of weight 41 may have 55. */
+export const bytesPerWeightMax = 4;
+
+/** Computes the weight of values of one shape. It may stop once that exceeds `most`. */
+export type Weigher = (value: Value, most?: number) => number;
+export type WeigherOfAll = (values: readonly Value[], most?: number) => number;
+
+/** Longer texts are left to `weight`, which does not measure one that exceeds `most`. */
+const straightLettersMax = 256;
+
+function sizeIfShort(text: string): number {
+  return text.length > straightLettersMax ? Number.POSITIVE_INFINITY : utf8Size(text);
+}
 
 /** Returns the same numbers as `weight`, but faster for shapes with few parts. */
 export function weigherFor(shape: Shape, shapes: readonly NamedShape[]): Weigher {
-  const general: Weigher = (value) => weight(value);
-  if (!hasFewParts(shape, shapes)) return general;
-  return straightWeigher(shape, shapes, { weight: general, size: utf8Size }) ?? general;
+  if (!hasFewParts(shape, shapes)) return weight;
+  return straightWeigher(shape, shapes, { weight, size: sizeIfShort }) ?? weight;
 }
 
 /** The same for several values together. `general` weighs them if their shapes are not enough. */
 export function weigherForAll(
   fields: readonly Shape[],
   shapes: readonly NamedShape[],
-  general: (values: readonly Value[]) => number,
-): (values: readonly Value[]) => number {
+  general: WeigherOfAll,
+): WeigherOfAll {
   if (!haveFewParts(fields, shapes)) return general;
-  return straightWeigherOfAll(fields, shapes, { weight: general, size: utf8Size }) ?? general;
+  return straightWeigherOfAll(fields, shapes, { weight: general, size: sizeIfShort }) ?? general;
 }
 
 /** Encodes a value as part of a larger one, which was weighed before. */
@@ -139,7 +150,7 @@ function lazyWriter(shape: Shape, making: Making, lead: string): Encoder {
   let write: Encoder | undefined;
   return (value) => {
     write ??= writerOf(shape, making, lead);
-    return write(value);
+    return writePart(write, value);
   };
 }
 
@@ -280,12 +291,11 @@ function encodeBytes({ bytes }: Bytes): string {
 export function encodePrincipal(value: Data): string {
   // The fast path for keys of 32 bytes.
   if (value[0] === 0) return `\x82\x00\x58\x20${(value[1] as Bytes).bytes}`;
-  weight(value);
-  return encodeWeighed(value);
+  return writeWhole(encodeWeighed, value, weight(value));
 }
 
-function encodeWeighed(value: Data): string {
-  const [tag, first, second] = value;
+function encodeWeighed(value: Value): string {
+  const [tag, first, second] = value as Data;
   switch (tag) {
     case 0:
       return `\x82\x00\x58\x20${(first as Bytes).bytes}`;
@@ -294,11 +304,11 @@ function encodeWeighed(value: Data): string {
     case 1: {
       const { items } = second as List;
       let text = `\x83\x01${encodeInt(first as Int)}${head(4, items.length)}`;
-      for (const one of items) text += encodeWeighed(one as Data);
+      for (const one of items) text += writePart(encodeWeighed, one);
       return text;
     }
     default:
-      return `\x83\x03${encodeWeighed(first as Data)}${encodeText(second as string)}`;
+      return `\x83\x03${writePart(encodeWeighed, first as Data)}${encodeText(second as string)}`;
   }
 }
 
@@ -309,7 +319,7 @@ function encodeClosure({ module, index, captured }: Closure): string {
   if (stored === null) return fault("BadArgument", "NotStorable");
   let text = startOfClosure(module.ir, index);
   for (let i = 0; i < captured.length; i++) {
-    text += writerFor(item(stored.captures, i), shapes)(item(captured, i));
+    text += writePart(writerFor(item(stored.captures, i), shapes), item(captured, i));
   }
   return text;
 }

@@ -21,6 +21,10 @@ export function postpone(write: Write): string {
   return mark;
 }
 
+export function postponedCount(): number {
+  return postponed.length;
+}
+
 /** The result of `write` with all postponed keys in their places. It may end anywhere after `most` letters. */
 export function withDeepKeys(write: Write, most: number): string {
   if (postponed.length > 0) postponed = [];

@@ -161,14 +161,17 @@ function pieceOf({ of, name }: Leaf, known: string): string {
 }
 
 /** `size` is the number of bytes of a text; `weight` weighs the whole value in the general way. */
-export type PartWeighers<V> = { readonly weight: (value: V) => number; readonly size: (text: string) => number };
+export type PartWeighers<V> = {
+  readonly weight: (value: V, most?: number) => number;
+  readonly size: (text: string) => number;
+};
 
 /** Returns the same as `weight` for values of a shape with few parts. It calls `weight` for anything unusual, so faults are the same. */
 export function straightWeigher(
   shape: Shape,
   shapes: readonly NamedShape[],
   weighers: PartWeighers<Value>,
-): ((value: Value) => number) | undefined {
+): ((value: Value, most?: number) => number) | undefined {
   const walk = walkOf(shape, shapes);
   return walk === undefined ? undefined : weigherOf(walk, weighers, innerWalk(fieldsOf(shape, shapes), shapes), 1);
 }
@@ -178,7 +181,7 @@ export function straightWeigherOfAll(
   fields: readonly Shape[],
   shapes: readonly NamedShape[],
   weighers: PartWeighers<readonly Value[]>,
-): ((values: readonly Value[]) => number) | undefined {
+): ((values: readonly Value[], most?: number) => number) | undefined {
   if (generationsLeft <= 0) return undefined;
   const walk: Walk = { lines: [], steps: [] };
   const isWhole = enterAll(walk, fields, shapes, "v", 0);
@@ -191,7 +194,7 @@ function weigherOf<V>(
   weighers: PartWeighers<V>,
   inner: Walk | undefined,
   heads: number,
-): ((value: V) => number) | undefined {
+): ((value: V, most?: number) => number) | undefined {
   const innerLines = inner === undefined ? 0 : inner.lines.length + 1;
   const innerSteps = heads + (inner?.steps.length ?? 0);
   const first = weighed(steps.slice(heads, innerSteps));
@@ -207,7 +210,7 @@ function weigherOf<V>(
     const made = [...lines.slice(1, innerLines), ...first.check, `size = ${first.sum};`, keep];
     text.unshift(...lines.slice(0, 1), "let size = kept;", "if (p0 !== last) {", ...made, "}");
   }
-  const end = `return sum > ${limits.valueBytes} ? w.weight(v) : sum;`;
+  const end = `return sum > ${limits.valueBytes} ? w.weight(v, most) : sum;`;
   return functionOf({ lines: text, steps: [] }, end, weighers, "let last, kept = 0;");
 }
 
@@ -240,13 +243,13 @@ function weighed(steps: Walk["steps"]): { readonly sum: string; readonly check: 
       known += 4;
     }
   }
-  const check = usual.length === 0 ? [] : [`if (!(${usual.join(" && ")})) return w.weight(v);`];
+  const check = usual.length === 0 ? [] : [`if (!(${usual.join(" && ")})) return w.weight(v, most);`];
   return { sum: [String(known), ...sizes].join(" + "), check };
 }
 
 /** `kept` are variables that live as long as the function. */
 function functionOf<F>({ lines }: Walk, body: string, parts: unknown, kept = ""): F | undefined {
   generationsLeft--;
-  const text = `"use strict";\n${kept}\nreturn (v) => {\n${lines.join("\n")}\n${body}\n};`;
+  const text = `"use strict";\n${kept}\nreturn (v, most) => {\n${lines.join("\n")}\n${body}\n};`;
   return functionOfText<(w: unknown) => F>(["w"], text)?.(parts);
 }

@@ -2,7 +2,6 @@
 
 import { type CostTable, limits } from "../../ir/cost-table.ts";
 import { isAscii, utf8Size } from "../codec/utf8.ts";
-import { weight } from "../compare.ts";
 import type { Execution } from "../execution.ts";
 import { fault } from "../fault.ts";
 import { gasOfParts } from "../parts-gas.ts";
@@ -71,8 +70,10 @@ export function spendLetters(execution: Execution, text: string): boolean {
 }
 
 export function spendEqual(execution: Execution, a: Value, b: Value): void {
-  const most = a === b ? weight(a) : Math.max(weight(a), weight(b));
-  execution.spend(execution.costs.compare + Math.ceil(most / execution.costs.compareBytesPerGas));
+  const { compare, compareBytesPerGas } = execution.costs;
+  const first = execution.weigh(a, compareBytesPerGas);
+  const most = a === b ? first : Math.max(first, execution.weigh(b, compareBytesPerGas));
+  execution.spend(compare + Math.ceil(most / compareBytesPerGas));
   if (typeof a !== "object") return;
   execution.visit(most);
   execution.spend(Math.max(gasOfParts(execution, a), a === b ? 0 : gasOfParts(execution, b)));
@@ -80,7 +81,7 @@ export function spendEqual(execution: Execution, a: Value, b: Value): void {
 
 /** The weight of a map's key or of a value to digest, which is encoded for each use. */
 export function visitKey(execution: Execution, key: Value): number {
-  const size = weight(key);
+  const size = execution.weigh(key, execution.costs.writeBytesPerGas);
   execution.visit(size);
   execution.spend(gasOfParts(execution, key));
   return size;

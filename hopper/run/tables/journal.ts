@@ -4,7 +4,8 @@ import type { NamedShape, Shape } from "../../ir/ir.ts";
 import { equal } from "../compare.ts";
 import { fault } from "../fault.ts";
 import type { Value } from "../value.ts";
-import { quotaBytesOf, type Row } from "./row.ts";
+import type { Decoding } from "./pages.ts";
+import { quotaBytesOf, Row } from "./row.ts";
 import type { Table } from "./table.ts";
 
 export type Form = { readonly shape: Shape; readonly shapes: readonly NamedShape[] };
@@ -26,6 +27,9 @@ type Touched = Omit<Change, "after" | "forms"> & {
   readonly row: Row;
   readonly weightBefore: number;
 };
+
+/** The running command, which may lack the gas for a key or a row. */
+type Payer = Decoding & { readonly canPayKey: (bytes: number) => boolean };
 
 /** All journals share this empty list, to which nothing is ever added. */
 const noneTouched: Touched[] = [];
@@ -52,8 +56,14 @@ export class Journal {
   }
 
   /** Returns a row's place, which it adds to the table if it is missing: equal keys have to find the same place. */
-  find(table: Table, key: Value): Row {
-    const row = table.place(key);
+  find(table: Table, key: Value, payer?: Payer): Row {
+    const bytes = table.bytesOf(key);
+    // At the limit, TooManyRowsUsed comes before OutOfGas.
+    const paying = this.#usedRows < this.#bounds.usedRows ? payer : undefined;
+    // No row has such a key, and any use of the place runs out of gas. Searching would copy and hash the key for nothing.
+    if (bytes.length > table.keyBytesMax && paying?.canPayKey(bytes.length) === false)
+      return new Row(table, bytes, undefined, 0);
+    const row = table.placeAt(bytes, paying);
     if (row.usedBy === this.#command) return row;
     row.usedBy = this.#command;
     if (row.value === undefined) this.#empty.push(row);

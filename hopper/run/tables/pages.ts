@@ -43,6 +43,9 @@ export type Form = {
   readonly nameOf: (bytes: string) => string;
 };
 
+/** Hears the length of a value that a search is about to decode, and may throw. */
+export type Decoding = { readonly beforeDecoding: (bytes: number) => void };
+
 /** A borrowed row, with its page and the value that its bytes have. */
 type Loan = { readonly row: Row; readonly page: Page; readonly value: Value | undefined };
 
@@ -92,7 +95,7 @@ export class Pages {
     return this.#keyBytes;
   }
 
-  find(bytes: string): Row | undefined {
+  find(bytes: string, decoding?: Decoding): Row | undefined {
     // First, since a page that applies an upgrade copies other keys.
     if (this.#staged > 0) this.#pageOf(bytes);
     const key = copyOf(bytes);
@@ -111,8 +114,10 @@ export class Pages {
       this.#missedHash = hash;
       return undefined;
     }
+    const value = valueSpanAt(packed, place);
+    decoding?.beforeDecoding(value.end - value.start);
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
-    const opened = this.#form.open(bytes, valueSpanAt(packed, place));
+    const opened = this.#form.open(bytes, value);
     opened.packed = packed;
     opened.place = place;
     opened.hash = hash;

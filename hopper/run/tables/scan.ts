@@ -4,7 +4,7 @@
  * ranges, and the keys under each value in turn. Every step is one search, so neither gas nor time grows with the table.
  */
 
-import type { KeyPart, ScanOrder } from "../../ir/ir.ts";
+import type { KeyPart, ScanOrder, Shape } from "../../ir/ir.ts";
 import { copyOf } from "../codec/byte-strings.ts";
 import { encoderOf, head } from "../codec/canonical.ts";
 import { afterItem } from "../codec/heads.ts";
@@ -75,15 +75,24 @@ function startScan(execution: Execution, seen: Seen, order: ScanOrder, args: rea
   const isTuple = order.columns > 1 && key.of === "tuple";
   let prefix = isTuple ? head(4, order.columns) : "";
   for (const [i, column] of args.slice(0, -2).entries()) {
-    const bytes = encoderOf((isTuple && key.items[i]) || key, table.shapes)(column);
+    const bytes = bytesOf(execution, column, (isTuple && key.items[i]) || key, table);
     charge(execution, order, bytes, 0);
     prefix += bytes;
   }
   const [, start] = args.at(-2) as Data;
-  const after = start === undefined ? undefined : encoderOf(key, table.shapes)(start);
+  const after = start === undefined ? undefined : bytesOf(execution, start, key, table);
   charge(execution, order, after ?? "", execution.costs.write);
   const within = { from: prefix, to: prefix + above };
   return { execution, table, order, within, limit: Number(args.at(-1) as Int), keys: [], last: after };
+}
+
+/** Encodes a key or a column. From rules 6 on, its parts are paid for first. */
+function bytesOf(execution: Execution, value: Value, shape: Shape, { shapes }: Table): string {
+  if (execution.ground.rules.number >= 6) {
+    const size = execution.weigh(value, execution.costs.writeBytesPerGas);
+    execution.spend(gasOfStoredParts(execution, value, size));
+  }
+  return encoderOf(shape, shapes)(value);
 }
 
 /** Each part of the order takes its own searches. */

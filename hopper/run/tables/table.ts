@@ -10,7 +10,7 @@ import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
 import { type Held, type NewValue, pageRowsMax } from "./page.ts";
 import type { KeyRange } from "./page-order.ts";
-import { Pages } from "./pages.ts";
+import { type Decoding, Pages } from "./pages.ts";
 import { Row } from "./row.ts";
 
 /** The shapes of a key's unit and account. A key that is no pair is an account. */
@@ -41,6 +41,7 @@ export class Table {
    */
   epoch = 0;
   #rowsStamp = ++stamps;
+  #keyBytesMax = 0;
   /** Named by the key's canonical bytes, or by their hash if they are long. */
   readonly #rows: Pages;
   #shape: IrTable;
@@ -101,6 +102,11 @@ export class Table {
     return this.#rowsStamp;
   }
 
+  /** No key is longer. The bound itself differs between nodes. */
+  get keyBytesMax(): number {
+    return this.#keyBytesMax;
+  }
+
   /** The number of rows; while a command runs, it includes places without a row. */
   get size(): number {
     return this.#rows.size;
@@ -142,19 +148,24 @@ export class Table {
 
   /** Undefined if there is no row with this key. */
   row(key: Value): Row | undefined {
-    return this.#rows.find(this.#bytesOf(key));
+    return this.#rows.find(this.bytesOf(key));
   }
 
   /** The bytes of a row's value, if `row` would have to decode them. That differs between nodes: no outcome may depend on it. */
   packedValue(key: Value): Span | undefined {
-    return this.#rows.packedValue(this.#bytesOf(key));
+    return this.#rows.packedValue(this.bytesOf(key));
   }
 
   /** Returns the place of a row, and creates it if it is missing. */
   place(key: Value): Row {
-    const bytes = this.#bytesOf(key);
-    const there = this.#rows.find(bytes);
+    return this.placeAt(this.bytesOf(key));
+  }
+
+  /** The same for the canonical bytes of a key. */
+  placeAt(bytes: string, decoding?: Decoding): Row {
+    const there = this.#rows.find(bytes, decoding);
     if (there !== undefined) return there;
+    this.#keyBytesMax = Math.max(this.#keyBytesMax, bytes.length);
     const row = new Row(this, bytes, undefined, 0);
     this.#rows.addMissed(row);
     this.#rowsStamp = ++stamps;
@@ -176,6 +187,7 @@ export class Table {
       for (const { bytes, value } of rowsIn(packed)) {
         if (last !== undefined && last >= bytes) throw new Error(`rows of ${this.id} are not in order`);
         last = bytes;
+        this.#keyBytesMax = Math.max(this.#keyBytesMax, bytes.length);
         this.keyOf(bytes);
         this.#valueOf(value);
       }
@@ -237,15 +249,15 @@ export class Table {
   }
 
   /** The weight of a row's value, for costs. */
-  weigh(value: Value): number {
+  weigh(value: Value, most?: number): number {
     this.#weigh ??= weigherFor(this.#shape.value, this.#shapes);
-    return this.#weigh(value);
+    return this.#weigh(value, most);
   }
 
   /** The weight of a key, which need not belong to a row. */
-  weighKey(key: Value): number {
+  weighKey(key: Value, most?: number): number {
     this.#weighKey ??= weigherFor(this.#shape.key, this.#shapes);
-    return this.#weighKey(key);
+    return this.#weighKey(key, most);
   }
 
   /** The canonical bytes of a row's value, in the form of the version that uses the table now. */
@@ -279,7 +291,8 @@ export class Table {
     return bytes.length <= namedByBytesMax ? bytes : byHash + textOfBytes(this.#home.sha256(bytesOfText(bytes)));
   }
 
-  #bytesOf(key: Value): string {
+  /** The canonical bytes of a key. */
+  bytesOf(key: Value): string {
     this.#writeKey ??= encoderOf(this.#shape.key, this.#shapes);
     return this.#writeKey(key);
   }

@@ -150,7 +150,7 @@ test("shapes without parts, or with any number of parts, have no generated code"
   t.is(straightWeigherOfAll([{ of: "named", index: 1 }], namedShapes, ofAll), undefined);
 });
 
-const word = /^(?:use|strict|return|v|const|let|if|typeof|number|bytes|length|sum|size|true|last|kept|p\d+|w)$/;
+const word = /^(?:use|strict|return|v|const|let|if|typeof|number|bytes|length|sum|size|true|last|kept|most|p\d+|w)$/;
 const member = /\bw\.(?:int|rat|text|bytes|principal|size|weight)\(/g;
 
 test("the generated code has only known words, whatever names a shape has", (t) => {

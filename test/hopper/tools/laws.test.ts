@@ -26,7 +26,8 @@ fn sum (t : Tree) -> Nat = match t { Leaf => 0, Node(l, n, r) => sum(l) + n + su
 
 function lawResultsOf(laws: string, seed = 1, runs = 300): readonly LawResult[] {
   const text = `${types}${laws}`;
-  return testModule({ file: "a.hop", text, module: accepted(text), uses: [] }, [], { sha256, seed, runs }).laws;
+  return testModule({ file: "a.hop", text, module: accepted(text), uses: [], warnings: [] }, [], { sha256, seed, runs })
+    .laws;
 }
 
 for (const [law, simplest] of [

@@ -5,7 +5,11 @@ import { encodeInt } from "../../../hopper/run/codec/canonical.ts";
 import type { Evaluator } from "../../../hopper/run/machine.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { Members } from "../../../state-machine/change-members.ts";
-import { type ContractCommand, encodeContractCommand } from "../../../state-machine/contract-command.ts";
+import {
+  type ContractCommand,
+  decodeContractCommand,
+  encodeContractCommand,
+} from "../../../state-machine/contract-command.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
 import { decodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { createStateMachine, type StateMachine } from "../../../state-machine/state-machine.ts";
@@ -94,6 +98,12 @@ export function publish(path: string, body: string): Sent {
 
 export function call(module: string, command: string, ...numbers: readonly number[]): Sent {
   return sent({ kind: "call", module, command, args: numbers.map(encodeInt), gasLimit: limits.gas, expect: [] });
+}
+
+/** With less gas, a call has a lower price. */
+export function withGas(entry: Entry, gasLimit: number): Entry {
+  const command = entry.kind === "command" ? decodeContractCommand(entry.payload) : undefined;
+  return entry.kind === "command" && command?.kind === "call" ? sent({ ...command, gasLimit }, entry.client) : entry;
 }
 
 export function clock(validator: number, time: number): Sent {

@@ -2,32 +2,55 @@
 
 import test, { type ExecutionContext } from "ava";
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { decodeContractCommand } from "../../../state-machine/contract-command.ts";
+import { mayPublish } from "../../../state-machine/contract-command.ts";
 import { expectedWork, slowestFactor } from "../../../state-machine/expected-work.ts";
 import { processorMs, takesLessThan } from "../../processor-time.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { costlyCalls, costlyModules } from "./costly-logs.ts";
-import { apply, type Entry, type Setup, sent, startHost } from "./host.ts";
+import { apply, type Entry, type Host, type Setup, startHost, withGas } from "./host.ts";
 import { randomLog } from "./random-log.ts";
+import { sharedValueLog, uses } from "./shared-values.ts";
 
-/** For what a node pays now and then, whatever the command: compiling code at its first use, and collecting garbage. */
-const occasionalMs = 60;
+/** For compiling code at its first use. Repeated commands get no such allowance. */
+const firstUseMs = 60;
 /** Other processes make a thread slower too, since they share its caches. */
 const loadFactor = 2;
+/** A command is repeated until the bounds add up to this, which is long enough to measure. */
+const batchMs = 10;
+/** A batch is tried again if it was too slow, since the platform may have optimised code or collected garbage meanwhile. */
+const triesMax = 8;
 
 const boundMs = (entry: Entry): number =>
   entry.kind === "command" ? (slowestFactor * expectedWork(entry.payload, 0, entry.payload.length)) / 1000 : 0;
 
-function timeEach(t: ExecutionContext, setup: Setup, entries: readonly Entry[]): void {
+function timeEach(t: ExecutionContext, setup: Setup, entries: readonly Entry[], what = ""): void {
   const host = startHost(setup);
-  for (const entry of entries) takesLessThan(t, loadFactor * (boundMs(entry) + occasionalMs), () => apply(host, entry));
+  for (const entry of entries) {
+    takesLessThan(t, loadFactor * (boundMs(entry) + firstUseMs), () => apply(host, entry));
+    // Rules 1 to 5 have calls that exceed their prices (SECURITY.md).
+    if (entry.kind === "command" && !mayPublish(entry.payload) && host.setup.rules >= 6)
+      timeRepeats(t, host, entry, what);
+  }
 }
 
-/** With less gas, a call has a lower price. */
-function withGas(entry: Entry, gasLimit: number): Entry {
-  const command = entry.kind === "command" ? decodeContractCommand(entry.payload) : undefined;
-  return entry.kind === "command" && command?.kind === "call" ? sent({ ...command, gasLimit }, entry.client) : entry;
+function timeRepeats(t: ExecutionContext, host: Host, entry: Entry, what: string): void {
+  const count = Math.ceil(batchMs / boundMs(entry));
+  const msMax = loadFactor * count * boundMs(entry);
+  const batch = (): void => {
+    for (let i = 0; i < count; i++) apply(host, entry);
+  };
+  for (let tries = 1; tries < triesMax; tries++) if (processorMs(batch) < msMax) return;
+  t.log(`slow: ${what} ${apply(host, entry).text.slice(0, 80)}`);
+  takesLessThan(t, msMax, batch);
 }
+
+test.serial("generated calls on values of shared parts stay within their prices", (t) => {
+  for (let seed = searchSeed; seed < searchSeed + cases(4 * uses.length); seed++) {
+    const [publication, go, description] = sharedValueLog(seed);
+    const calls = [1000, 10_000, 100_000].map((gas) => withGas(go, gas));
+    timeEach(t, { rules: newestRules, validators: 1 }, [publication, ...calls], description);
+  }
+});
 
 test.serial("generated commands stay within their prices, under all rules", (t) => {
   for (let seed = searchSeed; seed < searchSeed + cases(newestRules); seed++) {
@@ -53,7 +76,6 @@ test.serial("expensive calls stay within their prices when they offer little gas
   }
 });
 
-// A single small call would hide within `occasionalMs`.
 for (const [name, log] of Object.entries(costlyCalls).filter(([name]) =>
   /a thousand parts|moves|condition/.test(name),
 )) {
@@ -63,7 +85,7 @@ for (const [name, log] of Object.entries(costlyCalls).filter(([name]) =>
     t.regex(entries.map((entry) => apply(host, entry).text).at(-1) ?? "", /^Fault OutOfGas/);
     const batch = entries.slice(-1).flatMap((entry) => Array<Entry>(30).fill(entry));
     const priceMs = batch.reduce((sum, entry) => sum + boundMs(entry), 0);
-    takesLessThan(t, priceMs + occasionalMs, () => batch.map((entry) => apply(host, entry)));
+    takesLessThan(t, priceMs, () => batch.map((entry) => apply(host, entry)));
   });
 }
 
@@ -72,7 +94,7 @@ test.serial(
   (t) => {
     const [entry] = costlyModules["a long computation in a type"]?.() ?? [];
     if (entry?.kind !== "command") return t.fail("no such module");
-    for (const rules of [2, 3, 4, 5]) timeEach(t, { rules, validators: 1 }, [entry]);
+    for (const rules of [2, 3, 4, 5, 6]) timeEach(t, { rules, validators: 1 }, [entry]);
     const host = startHost({ rules: newestRules, validators: 1 });
     t.true(processorMs(() => apply(host, entry)) > (slowestFactor * 3 * entry.payload.length) / 1000);
   },
