@@ -1,4 +1,4 @@
-import { globSync } from "node:fs";
+import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { loadForReplay } from "../../config/files/application-file.ts";
@@ -31,6 +31,8 @@ test.serial(
     );
     await juno("application", "upgrade", join(dir, "application.mjs"), ...patient);
     t.regex(await juno("send", "set milk sour", "get rice", "get milk", ...patient), /WHITE.*sour/s);
+    await juno("rules", "6", ...patient);
+    t.regex(await juno("send", "set milk hot", "get rice", "get milk", ...patient), /WHITE.*hot/s);
   },
 );
 
@@ -67,5 +69,29 @@ test.serial(
     );
     await juno("books", "post", "trade", "INV-6", "Bank=600000", "Sales=-600000", "--day", "2026-06-10", ...patient);
     t.regex(await statement(), /INV-3.*INV-4.*INV-5.*INV-6.*Closing balance.*,654321\.00$/ms);
+  },
+);
+
+test.serial(
+  "a misleading module gets a warning under rules 5, is listed for rules 6, and then runs as before",
+  async (t) => {
+    const dir = folder(t, "0.6/history");
+    const juno = (code: number, ...args: string[]) => junoIn(dir, t, code, ...args, ...patient);
+    const publish = (code: number, path: string) => {
+      const file = join(dir, `${path}.hop`);
+      writeFileSync(file, `module ${path}\ntable t : Nat => Nat\ncommand add () = put t[0] = get t[0] or 0 + 5\n`);
+      return juno(code, "contract", "publish", file);
+    };
+    await resume(t, dir, JSON.parse(read(dir, "pages.json")));
+    t.regex(await publish(0, "points"), /points\.hop:3:41: warning: this `\+` is part of the default/);
+    await juno(0, "contract", "call", "points", "add()");
+    t.regex(
+      await juno(0, "rules", "6", "--check"),
+      /^points keeps running, but its next version has to fix this\. 3:41/m,
+    );
+    await juno(0, "rules", "6");
+    await juno(0, "contract", "call", "points", "add()");
+    t.regex(await juno(0, "contract", "query", "points", "get t[0]"), /^5\b/);
+    t.regex(await publish(1, "other"), /hint: write `\(x or a\) \+ b`/);
   },
 );

@@ -36,6 +36,7 @@ const newSettings = { ...nodeSettings, JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "alw
 for (const [version, commit, rules] of [
   ["0.4", "c63d8f04", 4],
   ["0.5", "44803890", 5],
+  ["0.6", "f0ddd487", 5],
 ] as const) {
   testWith(commit, `a busy cluster of ${version} is upgraded node by node, and nothing is lost or done twice`, (t) =>
     upgrade(t, commit, rules),
