@@ -51,6 +51,8 @@ export type BenchClusterOptions = {
   readonly rules?: number;
   /** Replaces each client's limit of commands in flight. */
   readonly openMax?: number | undefined;
+  /** Of the clients; as the library chooses unless given. */
+  readonly signingThreads?: number | undefined;
   /** The first port on `hosts`. */
   readonly basePort?: number | undefined;
   /** Settings that the measurement depends on. */
@@ -343,11 +345,12 @@ function leaderOf(statuses: readonly NodeStatus[]): number | undefined {
 export async function connectSenders(
   layout: ClusterLayout,
   count: number,
-  { checkout, openMax }: { readonly checkout?: string | undefined; readonly openMax?: number | undefined },
+  { checkout, openMax, signingThreads }: Pick<BenchClusterOptions, "checkout" | "openMax" | "signingThreads">,
 ): Promise<Sender[]> {
   const file = pathToFileURL(moduleFile("client/client", checkout));
   const { connect, scaledLimits }: typeof import("../../client/client.ts") = await import(file.href);
   const { genesis } = mustHave(readGenesisFile(layout.genesis));
+  const signing = signingThreads === undefined ? {} : { signingThreads };
   return Promise.all(
     layout.clients.slice(0, count).map(async ({ config }) => {
       const { client, nodes: urls } = mustHave(readClientConfig(config, {}, {}));
@@ -357,7 +360,7 @@ export async function connectSenders(
         ...(openMax !== undefined && { requestsMax: openMax }),
       };
       return {
-        client: await connect({ genesis, client: client.id, secretSeed, urls, limits }),
+        client: await connect({ genesis, client: client.id, secretSeed, urls, limits, ...signing }),
         owner: ownerOf(publicKey),
       };
     }),

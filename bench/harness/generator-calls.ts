@@ -33,11 +33,17 @@ export type GeneratorCalls = {
 /** Rejects if the generator's thread or host has ended. */
 export type CallGenerator = <Result>(work: (generator: Remote<GeneratorCalls>) => Promise<Result>) => Promise<Result>;
 
-/** The generator's side. `dir` has the cluster's files, and `localOf` gives a workload the path that its file has here. */
-export function generatorCalls(
-  dir: string,
-  localOf: (workload: Workload) => Workload = (same) => same,
-): GeneratorCalls {
+export type GeneratorPlace = {
+  /** Has the cluster's files. */
+  readonly dir: string;
+  /** Gives a workload the path that its file has here. */
+  readonly localOf?: (workload: Workload) => Workload;
+  /** As the library chooses unless given. */
+  readonly signingThreads?: number | undefined;
+};
+
+/** The generator's side. */
+export function generatorCalls({ dir, localOf = (same) => same, signingThreads }: GeneratorPlace): GeneratorCalls {
   // Work is cancelled by the end of the thread or process.
   const { signal } = new AbortController();
   let senders: Sender[] = [];
@@ -46,7 +52,7 @@ export function generatorCalls(
     connect: async (names, openMax) => {
       const layout = mustHave(findMembers(dir));
       const clients = layout.clients.filter(({ name }) => names.includes(name));
-      senders = await connectSenders({ ...layout, clients }, Infinity, { openMax });
+      senders = await connectSenders({ ...layout, clients }, Infinity, { openMax, signingThreads });
       await at(senders, 0)
         .client.query("demo/juno\n0", { signal: AbortSignal.timeout(silenceMs) })
         .catch(() => {

@@ -2,10 +2,9 @@
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose } from "comlink";
 import { endpointOf } from "../../pools/endpoint.ts";
-import { generatorCalls } from "./generator-calls.ts";
+import { type GeneratorPlace, generatorCalls } from "./generator-calls.ts";
 
-/** `dir` has the cluster's files. */
-export type GeneratorBoot = { readonly dir: string; readonly port: MessagePort };
+export type GeneratorBoot = Omit<GeneratorPlace, "localOf"> & { readonly port: MessagePort };
 
-const { dir, port }: GeneratorBoot = workerData;
-expose(generatorCalls(dir), endpointOf(port));
+const { port, ...place }: GeneratorBoot = workerData;
+expose(generatorCalls(place), endpointOf(port));

@@ -11,7 +11,7 @@ import type { Session } from "./session.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 import { payloadFile, type Workload, workloadOf } from "./workloads.ts";
 
-/** A generator takes up to four times as long for a command as a node's busiest thread, so these can send twice its ceiling. */
+/** A generator takes up to four times as long for a command as a node's busiest thread, so these can send about twice its ceiling. */
 const threadsMax = 8;
 
 /**
@@ -38,12 +38,16 @@ export function sharedWorkloadOf(
   return workload.keys === 1 ? workload : { ...workload, generators: Math.min(wanted, workload.keys) };
 }
 
-/** `dir` has the cluster's files. The threads, and with them their connections, end with `cleaning`. */
-export function startGeneratorThreads(count: number, dir: string, cleaning: AsyncDisposableStack): CallGenerator[] {
+/** The threads, and with them their connections, end with `cleaning`. */
+export function startGeneratorThreads(
+  count: number,
+  given: Omit<GeneratorBoot, "port">,
+  cleaning: AsyncDisposableStack,
+): CallGenerator[] {
   return Array.from({ length: count }, (_, place): CallGenerator => {
     const name = `generator${place}`;
     const { port1, port2: port } = new MessageChannel();
-    const workerData: GeneratorBoot = { dir, port };
+    const workerData: GeneratorBoot = { ...given, port };
     const thread = new Worker(moduleFile("bench/harness/generator-thread"), { name, workerData, transferList: [port] });
     cleaning.defer(async () => void (await thread.terminate()));
     const ended = new AbortController();

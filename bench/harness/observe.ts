@@ -39,10 +39,11 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const figures = await measureFlood(cluster, offer);
   // A flood's rate leaves out the pauses in which a generator signs ahead.
   const ms = "rate" in offer ? performance.now() - startedAt : (1000 * figures.commands) / figures.commandsPerSecond;
-  const { busySum = figures.busy } = figures;
-  // Several generators have threads of this process too.
-  const generatorThreads = cluster.generators.length > 1 ? busySum : 0;
-  const relays = cluster.hasRelays ? Math.max(0, (helperThreadsMs() - helpersBeforeMs) / ms - generatorThreads) : 0;
+  const helpers = (helperThreadsMs() - helpersBeforeMs) / ms;
+  // A single generator runs on the main thread. Several are among the helpers, as are the threads that sign for them.
+  const isThreaded = cluster.generators.length > 1;
+  const relays = cluster.hasRelays ? Math.max(0, helpers - (isThreaded ? (figures.busySum ?? 0) : 0)) : 0;
+  const clients = helpers + (isThreaded ? 0 : figures.busy);
   const after = await cluster.readings();
   const spans = after.map((reading, node) => spanBetween(at(before, node), reading));
   const threads = spans.flatMap((span) => span.threads).sort((a, b) => b.ms - a.ms);
@@ -50,7 +51,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const sentBytes = Math.max(...spans.map((span) => span.sentBytes));
   // Under a quota or a mask, the machine's other cores are idle but of no use.
   const { cores, isShared } = cluster.mask ?? { cores: availableProcessors(), isShared: true };
-  const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? busySum : 0) + relays;
+  const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? clients : relays);
   const usage: Usage = {
     cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),
     generator: figures.busy,

@@ -155,11 +155,13 @@ async function startCluster(
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   const prepare = (layout: ClusterLayout): Promise<void> =>
     delayLinks(layout, { delayMs: delay, host: network?.address ?? "127.0.0.1" }, cleaning);
-  const local = { ...options, prepare, ...(network && { hosts: network.hosts }) };
+  // Signing threads would count as time of the relays (observe.ts).
+  const signingThreads = delay > 0 ? 0 : undefined;
+  const local = { ...options, prepare, signingThreads, ...(network && { hosts: network.hosts }) };
   if (workload.generators !== undefined && use.feed === undefined) {
     const { application, keys: clients } = workload;
     const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));
-    const links = startGeneratorThreads(workload.generators, cluster.layout.dir, cleaning);
+    const links = startGeneratorThreads(workload.generators, { dir: cluster.layout.dir, signingThreads }, cleaning);
     return { ...cluster, generators: await startGenerators(links, cluster, workload, session.random) };
   }
   const here = cleaning.use(await startLoadedCluster(local, workload, { ...session, set }));

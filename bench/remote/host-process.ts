@@ -33,7 +33,7 @@ export function serve(root: string, post: (message: unknown) => void): (call: un
       file: workload.name === "payload" ? payloadFile : join(root, "workload", basename(workload.file)),
     }),
   });
-  const generator = generatorCalls(dir, here);
+  const generator = generatorCalls({ dir, localOf: here });
   const calls: HostCalls = {
     ...machineAt(dir, signal, children),
     ...generator,
