@@ -6,8 +6,7 @@
  * Owns  a read-only connection to the store, and the snapshots' files
  * Rule  docs/internals/flow-control.md, Readers: neither votes nor the log's writes wait for them
  *
- * It keeps the newest request of each client, and answers one at a time. Requests that are dropped are no loss: a client
- * without an answer asks another node.
+ * It keeps the newest request of each client and kind, so the number of members bounds its memory. It answers one at a time.
  */
 import type { CommittedEntries } from "../ledger/store/log-reader.ts";
 import type { Hash } from "../wire/chain.ts";
@@ -88,8 +87,6 @@ export type State = {
 /** Entries and bytes of commands in one answer. Kept certificates are closer together, unless one covers more. */
 export const answerEntriesMax = 2048;
 export const answerBytesMax: number = 1024 * 1024;
-/** The most requests that wait. */
-const waitingMax = 64;
 /** Bytes a second for one client. */
 const clientBytesMax: number = 16 * 1024 * 1024;
 /** The least time between two answers to one client, so that a busy log is not sent entry by entry. */
@@ -141,15 +138,12 @@ export function receive(state: State, mail: Mail): void {
   state.io.later(wait);
 }
 
-function keep({ waiting, counters, io }: State, question: Question): void {
+function keep({ waiting, io }: State, question: Question): void {
   const key = keyOf(question);
-  if (!waiting.has(key) && waiting.size >= waitingMax) tally(counters, "requests dropped");
   // The newest request goes to the end of the queue, so that nobody gains by asking often.
-  else {
-    waiting.delete(key);
-    const since = io.now();
-    waiting.set(key, { ...question, since, until: since + Math.min(question.wait, waitMsMax) });
-  }
+  waiting.delete(key);
+  const since = io.now();
+  waiting.set(key, { ...question, since, until: since + Math.min(question.wait, waitMsMax) });
 }
 
 /**
@@ -257,6 +251,7 @@ function msUntilNext(state: State): number | undefined {
   for (const question of waiting.values()) {
     if (isDue(question, commitIndex, now)) wait = Math.min(wait, Math.max(0, freeAt(state, question) - now));
     else wait = Math.min(wait, Math.max(lookMsMin, now - question.since));
+    if (wait === 0) break;
   }
   return wait;
 }

@@ -407,11 +407,26 @@ test("a reader keeps the newest request of each client, in turn and within the b
   t.deepEqual([...reader.frames.keys()], [1, 2]);
   for (let client = 3; client <= 70; client++)
     receive(reader.state, { kind: "request", question: questionOf(client, 1) });
-  t.is(reader.state.waiting.size, 64);
-  t.is(reader.state.counters["requests dropped"], 4);
+  t.is(reader.state.waiting.size, 68, "one request of each client");
 
   const { header } = answerOf(readerOf(file).ask(1, 4097), 0 as NodeId);
   t.like(header, { commit: undefined, commitIndex: 4096 }, "entries that are not committed are not sent");
+});
+
+test("300 members get the configuration, while 70 others wait for new entries", (t) => {
+  const file = join(folderFor(t), "ledger.sqlite");
+  storeWith(file, [3]);
+  const bench = readerOf(file);
+  const ask = (question) => receive(bench.state, { kind: "request", question });
+  for (let client = 1; client <= 70; client++) ask({ ...questionOf(client, 100), wait: 1000 });
+  for (let client = 101; client <= 400; client++)
+    for (let again = 0; again < 3; again++) ask({ ...questionOf(client, 0), about: "configuration" });
+  t.is(bench.state.waiting.size, 370);
+  for (; bench.now < 500; bench.now++) receive(bench.state, { kind: "later" });
+  t.deepEqual(
+    [...bench.frames.keys()],
+    Array.from({ length: 300 }, (_, at) => 101 + at),
+  );
 });
 
 test("a stream of requests from one client does not postpone the answer to another", (t) => {
