@@ -39,7 +39,7 @@ export type DialerConfig = {
   readonly greeting?: Uint8Array;
   /** Called when the hellos are exchanged. */
   readonly onOpen?: () => void;
-  /** Called for connections that were opened; failed attempts are counted in `stats`. */
+  /** Called when the link stops working: its connection has ended, or a check has found the peer away. */
   readonly onClose?: (reason: CloseReason) => void;
   /** Called when an attempt finds that nothing listens at the address. */
   readonly onRefused?: () => void;
@@ -169,6 +169,7 @@ function onOpen(state: DialerState, next: Opened): void {
 function onClose(state: DialerState, link: Link, reason: CloseReason): void {
   const { active, config } = state;
   if (link !== state.trying && link !== active?.link) return;
+  const wasConnected = active !== undefined && state.awaySince === undefined;
   state.awaySince ??= performance.now();
   state.lastFailure = reason;
   if (link === state.trying) {
@@ -190,8 +191,8 @@ function onClose(state: DialerState, link: Link, reason: CloseReason): void {
     const lasted = performance.now() - active.since >= config.backoffMs.max;
     state.failedInRow = lasted ? 0 : state.failedInRow + 1;
     if (!lasted) state.isElsewhere = !state.isElsewhere;
-    config.onClose?.(reason);
   }
+  if (wasConnected) config.onClose?.(reason);
 }
 
 function dropOldFrames(state: DialerState): void {

@@ -48,6 +48,21 @@ async function rawServer(t: ExecutionContext, onSocket: (socket: Socket, count: 
 
 const send = (dialer: Dialer, ...texts: string[]) => texts.map((one) => dialer.send(Buffer.from(one)));
 
+test("a link whose check fails is closed for its user, once, and opened when the peer is back", async (t) => {
+  let isAway = false;
+  const at = await rawServer(t, (socket) => (isAway ? socket.destroy() : socket.write(encodeHello("pull"))));
+  const events: string[] = [];
+  const dialer = link(t, at, { checkMs: 10, onOpen: () => events.push("open"), onClose: () => events.push("close") });
+  await waitUntil("it is connected", () => dialer.isConnected());
+  isAway = true;
+  send(dialer, "swallowed");
+  await waitUntil("some checks failed", () => dialer.stats().failedDials >= 3);
+  t.deepEqual([events, dialer.isConnected()], [["open", "close"], false]);
+  isAway = false;
+  await waitUntil("it is connected again", () => dialer.isConnected());
+  t.deepEqual(events, ["open", "close", "open"]);
+});
+
 test("frames given before the peer is there go out in order when it comes", async (t) => {
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at);
