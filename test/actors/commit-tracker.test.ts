@@ -164,3 +164,19 @@ test("votes at or below the commit index are forgotten and no longer counted", (
   t.deepEqual(receive(state, voteOf("commit", 2, { index: 7 })), []);
   t.is(certificatesIn(receive(state, voteOf("commit", 2, { index: 8 }))).length, 1);
 });
+
+test("between two configurations, neither a vote nor a certificate counts", (t) => {
+  const votes = [1, 2, 3].map((node) => voteOf("commit", node));
+  const counter = tracker();
+  const [certificate] = certificatesIn(votes.flatMap((vote) => receive(counter, vote)));
+  const passed = { kind: "certificate", of: "commit", certificate };
+  t.is(certificatesIn(receive(tracker(), passed)).length, 1);
+  for (const mails of [votes, [passed]]) {
+    const state = tracker();
+    t.deepEqual(receive(state, { kind: "configured", ...inForce }), []);
+    t.deepEqual(
+      mails.flatMap((mail) => receive(state, mail)),
+      [],
+    );
+  }
+});

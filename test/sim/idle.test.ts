@@ -3,6 +3,7 @@ import test from "ava";
 import { idleTicks } from "../../consensus/idle.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
+import { config, following, messages, ticks } from "../consensus/bench.ts";
 import { cases } from "../search-size.ts";
 import { simulate } from "./simulation.ts";
 
@@ -36,4 +37,16 @@ test("ticks that count as idle have no effect, and both leaders and followers ha
   }
   t.deepEqual(effects, []);
   t.deepEqual([...sleepers].sort(), ["follower", "leader"]);
+});
+
+test("a follower whose leader's connection has closed does not sleep through the overdue heartbeat", (t) => {
+  const state = following(1, 1);
+  t.true(idleTicks(state) > 0);
+  step(state, { kind: "disconnected", node: 1 });
+  let asked = [];
+  while (asked.length === 0 && state.tick < config.electionTimeoutTicksMin) {
+    t.deepEqual(ticks(state, idleTicks(state)), []);
+    asked = messages(ticks(state, 1));
+  }
+  t.deepEqual(asked, ["TO(2) to everyone"]);
 });
