@@ -25,6 +25,14 @@ export function sharedProcessors(nodes: number, processors: number): SharedProce
   return { nodes, processors, timeoutScale, layout: "single" };
 }
 
+/**
+ * The time between a validator's reports, where nodes share processors. Each node handles each report, so one a second would leave no
+ * time for commands. Gateways wait this much longer for an entry's time.
+ */
+export function sharedReportMs(timeoutScale = 1): number {
+  return timeoutScale > 1 ? 2_000 * timeoutScale : 0;
+}
+
 /** Reports the choice to the user. */
 export function sharingText({ nodes, processors, timeoutScale, layout }: SharedProcessors): string {
   return `${sharingClause(nodes, processors)}, so they run with timeoutScale ${timeoutScale} and the layout ${layout}.`;

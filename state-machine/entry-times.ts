@@ -27,12 +27,13 @@ export function reportApplied(
   { entry, index, time }: AppliedReport,
   { faulty, quorum, since }: Reporters,
 ): TimeStamp | undefined {
-  if (index < Math.max(since, appliedBy(table, validator))) return undefined;
-  const before = timedUpTo(table, quorum);
+  const earlier = appliedBy(table, validator);
+  if (index < Math.max(since, earlier)) return undefined;
   table.set(validator, [0, entry, index, time]);
-  const upTo = timedUpTo(table, quorum);
-  if (upTo === before) return undefined;
   const all = reportsIn(table);
+  // Only the report that completes a quorum above its validator's earlier index moves the quorum's index.
+  const upTo = quorumIndexOf(all, quorum);
+  if (upTo <= earlier || upTo > index || all.filter((one) => one.index >= upTo).length > quorum) return undefined;
   return { upTo, time: timeOfReports(all, faulty), reports: all.map((one) => one.entry).sort((a, b) => a - b) };
 }
 
@@ -49,8 +50,11 @@ export function appliedBy(table: Table, validator: number): number {
 
 /** The highest index that a quorum has reported in this configuration; 0 if there is none. */
 export function timedUpTo(table: Table, quorum: number): number {
-  const indexes = reportsIn(table).map(({ index }) => index);
-  return indexes.sort((a, b) => b - a)[quorum - 1] ?? 0;
+  return quorumIndexOf(reportsIn(table), quorum);
+}
+
+function quorumIndexOf(reports: readonly AppliedReport[], quorum: number): number {
+  return reports.map(({ index }) => index).sort((a, b) => b - a)[quorum - 1] ?? 0;
 }
 
 function reportsIn(table: Table): AppliedReport[] {

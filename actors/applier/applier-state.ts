@@ -117,6 +117,8 @@ export type State = {
   readonly comparisons: Comparisons;
   /** The last entry after which validators have to report: any but their own reports. */
   lastToReport: number;
+  /** The last of those that was a validator's request for reports. */
+  lastAsked?: number;
   /** True while the receiver holds commands until the agreed time is fresh. */
   isTimeWanted: boolean;
   readonly expiry: Expiry;

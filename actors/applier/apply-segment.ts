@@ -129,8 +129,10 @@ function readReport(state: State, entries: Entries, row: number, outcome: Uint8A
   }
   if (command?.kind !== "clock" || !isAccepted(outcome)) return;
   // A clock without an index asks all validators to report.
-  if (command.applied === undefined) state.lastToReport = state.appliedIndex + 1;
-  else compareRoot(state, (entries.clients[row] ?? 0) as ClientId, command);
+  if (command.applied === undefined) {
+    state.lastToReport = state.appliedIndex + 1;
+    state.lastAsked = state.lastToReport;
+  } else compareRoot(state, (entries.clients[row] ?? 0) as ClientId, command);
 }
 
 /** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */

@@ -27,8 +27,6 @@ export const timeAgeMsMax = 7_000;
 const reportEveryMs = 1_000;
 /** While statements do not reach the log, because there is no quorum, new ones are made less and less often, down to this. */
 const sayAtLeastEveryMs = 60_000;
-/** Meanwhile the last report of the clock is sent again this often: a change of the leader may have dropped it. */
-const sendAgainMs = 1_000;
 /** Stands for the connection of a node's own commands; real connections are numbered from 1. */
 export const ownConnection = 0;
 
@@ -53,9 +51,11 @@ type Config = {
   readonly self: NodeId;
   readonly applier: Pick<
     Applier,
-    "checkpoints" | "comparisons" | "clients" | "tree" | "lastToReport" | "isTimeWanted" | "appliedIndex"
+    "checkpoints" | "comparisons" | "clients" | "tree" | "lastToReport" | "lastAsked" | "isTimeWanted" | "appliedIndex"
   >;
   readonly machine: Heard;
+  /** Replaces `reportEveryMs` if it is longer, except in answer to a request. */
+  readonly reportEveryMs?: number | undefined;
   /** Signs a command as this validator. */
   readonly write: (request: RequestId, payload: Uint8Array) => Uint8Array;
 };
@@ -72,8 +72,8 @@ export type Statements = Config & {
   lastRequest: number;
   /** The last command that reported the clock, and when it was last sent. */
   lastClock: { readonly frame: Uint8Array; sentAt: number } | undefined;
-  /** The number of the interval in which the last root was reported. */
-  reportedIn: number;
+  /** The time of the clock when the last root was reported. */
+  reportedAt: number;
   probe: Probe | undefined;
   readonly check: ClockCheck;
   /** The agreed time at the last tick, and the latest reading of this node's clock that it is known to have reached. */
@@ -84,7 +84,14 @@ export type Statements = Config & {
 
 export function createStatements(config: Config): Statements {
   const patience = (): Patience => ({ saidAt: 0, heard: -1, waitMs: sayEveryMs });
-  const time = { lastClock: undefined, reportedIn: -1, probe: undefined, agreed: 0, freshAt: 0, news: undefined };
+  const time = {
+    lastClock: undefined,
+    reportedAt: Number.NEGATIVE_INFINITY,
+    probe: undefined,
+    agreed: 0,
+    freshAt: 0,
+    news: undefined,
+  };
   return { ...config, ...time, check: createClockCheck(), clock: patience(), state: patience(), lastRequest: 0 };
 }
 
@@ -102,10 +109,16 @@ export function tickStatements(own: Statements, time: number, now: number): read
   const { heard, command } = rules >= 4 ? reportDue(own, time, rules) : clockDue(own, time);
   if (command !== undefined && isDue(own.clock, heard, now)) {
     own.lastClock = { frame: signed(own, command), sentAt: now };
-    if (command.applied !== undefined) own.reportedIn = Math.floor(time / reportEveryMs);
+    if (command.applied !== undefined) own.reportedAt = time;
     else if (rules >= 4) own.probe = probeAfter(own.probe, command, time);
     posts.push(ownCommand(own.lastClock.frame));
-  } else if (rules >= 4 && heard === own.clock.heard && own.lastClock && now - own.lastClock.sentAt >= sendAgainMs) {
+  } else if (
+    rules >= 4 &&
+    heard === own.clock.heard &&
+    own.lastClock &&
+    now - own.lastClock.sentAt >= intervalOf(own)
+  ) {
+    // A change of the leader may have dropped it.
     own.lastClock.sentAt = now;
     posts.push(ownCommand(own.lastClock.frame));
   }
@@ -118,11 +131,24 @@ export function tickStatements(own: Statements, time: number, now: number): read
 }
 
 /** Milliseconds until the next tick. While nothing is to be said, one a second is enough, until the applier gets mail. */
-export function nextTickMs({ self, applier, machine, probe, check }: Statements, time: number): number {
+export function nextTickMs(own: Statements, time: number): number {
+  const { self, applier, machine, probe, check } = own;
   const needsTime = applier.isTimeWanted || probe !== undefined || machine.clockShown(self) !== undefined;
-  const isResting = !needsTime && check.doubt === undefined && applier.lastToReport <= machine.reported(self).index;
+  const hasNews = applier.lastToReport > machine.reported(self).index && isNewInterval(own, time);
+  const isResting = !needsTime && check.doubt === undefined && !hasNews;
   const everyMs = isResting ? reportEveryMs : statementsMs;
   return everyMs - (time % everyMs);
+}
+
+/** Commands may wait for the answers to a request, so those are never delayed further. */
+function intervalOf({ self, applier, machine, probe, reportEveryMs: everyMs = 0 }: Statements): number {
+  if (everyMs <= reportEveryMs || probe !== undefined) return reportEveryMs;
+  return (applier.lastAsked ?? 0) > machine.reported(self).index ? reportEveryMs : everyMs;
+}
+
+function isNewInterval(own: Statements, time: number): boolean {
+  const everyMs = intervalOf(own);
+  return Math.floor(time / everyMs) !== Math.floor(own.reportedAt / everyMs);
 }
 
 /** Any request that is on its way will do, also an earlier one. */
@@ -147,7 +173,7 @@ function reportDue(own: Statements, clock: number, rules: number): Due {
   const { time: heard, index } = machine.reported(self);
   const isOld = machine.clockShown(self) !== undefined && clock - heard >= sayEveryMs;
   const isCorrected = rules >= 5 && heard > clock + reportEveryMs;
-  const hasNews = (applier.lastToReport > index || isCorrected) && Math.floor(clock / reportEveryMs) !== own.reportedIn;
+  const hasNews = (applier.lastToReport > index || isCorrected) && isNewInterval(own, clock);
   const mustAsk = probe === undefined ? applier.isTimeWanted && !isFresh(own, clock) : probe.index === undefined;
   if (doubt !== undefined) {
     // This request says nothing about the clock.

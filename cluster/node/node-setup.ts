@@ -7,6 +7,7 @@ import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
+import { sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
@@ -33,6 +34,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
   }
   const { consensus, limits, log } = config;
   const { layout, reason: layoutReason } = layoutFor(config);
+  const place = placeOf(config);
+  const sharing = sharedProcessors(place.nodes, place.processors);
   return {
     ok: true,
     value: {
@@ -61,7 +64,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       passphraseCommand: config.node.passphraseCommand,
       secretSeed,
       ...consensus,
-      throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, placeOf(config)),
+      throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, place),
+      reportEveryMs: sharedReportMs(Math.min(sharing?.timeoutScale ?? 1, consensus.timeoutScale ?? 1)),
       keepEntries: log.keepEntries,
       archiveFolder: log.archiveFolder,
       mailboxMax: limits.mailboxMax,

@@ -309,9 +309,9 @@ function hexOf(text: string): string {
 }
 
 async function beginStatements(own: HostState, { state: applier, machine }: OpenApplier): Promise<void> {
-  const { self, cluster } = own.setup;
+  const { self, cluster, reportEveryMs } = own.setup;
   const write = commandWriter(cluster, clientIdOf(self), (await askerOf(own.setup)).sign);
-  const statements = createStatements({ self, applier, machine, write });
+  const statements = createStatements({ self, applier, machine, write, reportEveryMs });
   const tick = (): void => {
     // Unlike `performance.now`, the system's uptime goes on while the machine sleeps.
     for (const post of tickStatements(statements, Date.now(), uptime() * 1000)) own.shell.send(post);

@@ -52,6 +52,8 @@ export type NodeSetup = {
   readonly fairnessTimeoutMs: number;
   readonly timeoutScale?: number;
   readonly throughLeaderFrom?: number;
+  /** The least time between two reports that nobody has asked for; 0 for the usual one. */
+  readonly reportEveryMs?: number;
   readonly windowBatches: number;
   readonly batchDelayMs: number;
   readonly batchCommandsMax: number;

@@ -13,6 +13,8 @@ import type { Replica } from "./replica.ts";
 export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry"> & {
   /** The highest log index of a result that this gateway has shown. */
   readonly written: { index: number };
+  /** How much later than usual the validators' reports may come. */
+  readonly reportDelayMs: number;
 };
 
 export type ShownResult = { readonly index: number; readonly outcome?: Uint8Array };

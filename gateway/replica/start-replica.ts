@@ -9,6 +9,7 @@ import { nextKeySigner } from "../../config/files/next-key.ts";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
 import { readClientIdentity } from "../../config/identity.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
+import { sharedReportMs } from "../../config/shared-processors.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
@@ -82,7 +83,7 @@ export async function startReplica(
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
     const options = { ...asker, folder, application, onNote };
-    return { ok: true, value: startReplicaWith(options, keepEntries) };
+    return { ok: true, value: startReplicaWith(options, keepEntries, sharedReportMs(config.client.timeoutScale)) };
   } catch (error) {
     if (error instanceof MissingApplication && application !== undefined)
       return {
@@ -95,7 +96,7 @@ export async function startReplica(
 }
 
 /** Throws one line that says what to correct. */
-export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): StartedReplica {
+export function startReplicaWith(options: ReplicaOptions, keepEntries = 0, reportDelayMs = 0): StartedReplica {
   const { genesis, folder: data, onNote } = options;
   const warn = (text: string): void => onNote("warn", text);
   const replica = openReplica(options);
@@ -122,7 +123,19 @@ export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): Star
     if (fault !== undefined) health.push(healthOf("state", fault));
     return { ...replica.progress(), ...past, health };
   };
-  return { ...replica, progress, changes, checker, books, history, delivery, isOffline, written: { index: 0 }, close };
+  return {
+    ...replica,
+    progress,
+    changes,
+    checker,
+    books,
+    history,
+    delivery,
+    isOffline,
+    reportDelayMs,
+    written: { index: 0 },
+    close,
+  };
 }
 
 /** Reads each entry with the id and the members of its own cluster. */

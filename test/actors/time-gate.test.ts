@@ -63,7 +63,7 @@ test("if no module reads the time, only the publication of one waits", (t) => {
 });
 
 /** One validator's statements, with a log that the test moves. */
-function validator() {
+function validator(reportEveryMs = 0) {
   const tree = createRecentTree(1);
   const applier = {
     comparisons: createComparisons(),
@@ -83,7 +83,13 @@ function validator() {
     now: () => log.now,
     reported: () => log,
   };
-  const statements = createStatements({ self: 0 as NodeId, applier, machine, write: (_, payload) => payload });
+  const statements = createStatements({
+    self: 0 as NodeId,
+    applier,
+    machine,
+    write: (_, payload) => payload,
+    reportEveryMs,
+  });
   const tick = (time: number, now = time - start) =>
     tickStatements(statements, time, now).flatMap(({ mail }) => {
       if (mail.kind === "time") log.freshUntil = mail.freshUntil;
@@ -95,6 +101,25 @@ function validator() {
   };
   return { applier, log, tick, apply };
 }
+
+test("a validator that shares processors reports once in its interval, but answers a request within a second", (t) => {
+  const { applier, log, tick, apply } = validator(16_000);
+  const first = start - (start % 16_000) + 16_000;
+  const secondsOfReports = (from, to) => {
+    const seconds = [];
+    for (let second = from; second < to; second++) {
+      apply();
+      for (const { time, applied } of tick(first + 1000 * second)) {
+        seconds.push(second);
+        Object.assign(log, { time, index: applied.index });
+      }
+    }
+    return seconds;
+  };
+  t.deepEqual(secondsOfReports(0, 40), [0, 16, 32]);
+  applier.lastAsked = applier.appliedIndex;
+  t.deepEqual(secondsOfReports(40, 50), [40, 48]);
+});
 
 test("a validator reports after other entries only, once a second, and also after its clock was set back", (t) => {
   const { log, tick, apply } = validator();

@@ -427,7 +427,7 @@ function recordsFor(
   { signal }: Wanted,
   { timed, format }: { readonly timed: number; readonly format: string },
 ) {
-  const until = performance.now() + (timed === 1 || format !== "json" ? statementTimeMs : 0);
+  const until = performance.now() + (timed === 1 || format !== "json" ? statementTimeMs + parts.reportDelayMs : 0);
   return async <Item extends Recorded>(items: readonly Item[]): Promise<Item[]> => {
     const last = items.reduce((most, { index }) => Math.max(most, index), 0);
     const leftMs = until - performance.now();

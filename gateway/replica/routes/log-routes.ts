@@ -226,7 +226,7 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   let found = await read();
   if (filter.isTimed && found.next > found.timedUpTo && found.timedUpTo < last && !endOf(results, filter).isFinal) {
     // Without this wait, a page would lack the commands of the last second.
-    if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs, call.signal)))
+    if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs + replica.reportDelayMs, call.signal)))
       return replica.progress().isBehind
         ? behind(replica.progress())
         : problem("no-quorum", `the entries after ${results.timedUpTo} have no time yet: too few validators report`);
