@@ -8,8 +8,8 @@ export type ProgressStream = {
 };
 
 export type Progress = {
-  /** Tells how many of `total` are done; draws at most ten times a second. */
-  update(done: number, total: number): void;
+  /** Tells how many of `total` are done; draws at most ten times a second. `text` replaces the numbers after the bar. */
+  update(done: number, total: number, text?: string): void;
   /** Writes a line of text above the bar. */
   say(line: string): void;
   /** Clears the bar, if it is on the screen; a later `update` draws it again. */
@@ -41,11 +41,11 @@ export function createProgress(
     stands = false;
   };
   return {
-    update(done, total) {
+    update(done, total, instead) {
       const now = performance.now();
       if (now - drawnAt < drawMs) return;
       drawnAt = now;
-      const text = progressLine(done, total, unit, (now - startedAt) / 1000).slice(
+      const text = progressLine(done, total, unit, (now - startedAt) / 1000, instead).slice(
         0,
         Math.max(0, (stream.columns || 80) - 1),
       );
@@ -66,20 +66,21 @@ function progressInLines(stream: ProgressStream, unit: string, lineMs: number): 
   const say = (line: string): void => void stream.write(`${line}\n`);
   const startedAt = performance.now();
   let printedAt = startedAt;
-  const update = (done: number, total: number): void => {
+  const update = (done: number, total: number, instead?: string): void => {
     const now = performance.now();
     if (now - printedAt < lineMs) return;
     printedAt = now;
-    say(progressLine(done, total, unit, (now - startedAt) / 1000));
+    say(progressLine(done, total, unit, (now - startedAt) / 1000, instead));
   };
   return { update, say, finish: () => undefined };
 }
 
 /** `[######..................]  25%  250 of 1000 entries, 3100/s`. */
-export function progressLine(done: number, total: number, unit: string, seconds: number): string {
+export function progressLine(done: number, total: number, unit: string, seconds: number, instead?: string): string {
   const part = total > 0 ? Math.min(1, done / total) : 1;
   const filled = Math.floor(part * barColumns);
   const rate = seconds > 0 ? Math.round(done / seconds) : 0;
   const percent = `${Math.floor(part * 100)}%`.padStart(4);
-  return `[${"#".repeat(filled)}${".".repeat(barColumns - filled)}] ${percent}  ${done} of ${total} ${unit}${rate > 0 ? `, ${rate}/s` : ""}`;
+  const text = instead ?? `${done} of ${total} ${unit}${rate > 0 ? `, ${rate}/s` : ""}`;
+  return `[${"#".repeat(filled)}${".".repeat(barColumns - filled)}] ${percent}  ${text}`;
 }

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { waitScale } from "../../cluster/ops/launch/capacity.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
-import { isStarted } from "../../cluster/ops/launch/node-polling.ts";
+import { startProgressOf, stepsOfStart } from "../../cluster/ops/launch/start-progress.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
@@ -66,9 +66,20 @@ async function untilReady(
 ): Promise<readonly NodeStatus[] | "stopped" | "late"> {
   const scale = waitScale(cluster.nodes.length);
   const until = performance.now() + readyWithinMs * scale;
+  let steps = cluster.nodes.map(() => 0);
   for (;;) {
-    const statuses = await readStatuses(cluster);
-    progress.update(statuses.filter(isStarted).length, cluster.nodes.length);
+    const answers = await readStatuses(cluster);
+    const statuses = answers.filter((answer) => answer.ok).map(({ value }) => value);
+    // A busy node may miss an answer, and has not gone back for that.
+    steps = answers.map((answer, at) =>
+      Math.max(steps[at] ?? 0, stepsOfStart(answer.ok ? answer.value : answer.silent)),
+    );
+    const { part, text } = startProgressOf(steps);
+    progress.update(
+      part,
+      1,
+      text ?? (cluster.gateway === undefined ? "waiting for the leader" : "waiting for the gateway"),
+    );
     if (await isReady(cluster, statuses)) return statuses;
     if ((launcher.exitCode ?? launcher.signalCode) !== null) return "stopped";
     if (performance.now() > until) return "late";
@@ -76,10 +87,9 @@ async function untilReady(
   }
 }
 
-async function readStatuses({ nodes }: Cluster): Promise<NodeStatus[]> {
+function readStatuses({ nodes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
   const waitMs = answerMs * waitScale(nodes.length);
-  const answers = await Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
-  return answers.filter((answer) => answer.ok).map(({ value }) => value);
+  return Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
 }
 
 async function isReady({ nodes, gateway, env }: Cluster, statuses: readonly NodeStatus[]): Promise<boolean> {

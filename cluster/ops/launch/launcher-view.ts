@@ -5,7 +5,8 @@ import type { NodeStatus } from "../../status/node-status.ts";
 import { renderStatusTable, type StatusRow, throughput } from "../../status/status-table.ts";
 import { childLog } from "./child-log.ts";
 import { type LiveScreen, liveScreen, type Terminal } from "./live-screen.ts";
-import { isStarted, type Watched } from "./node-polling.ts";
+import type { Watched } from "./node-polling.ts";
+import { startProgressOf, stepsOfStart } from "./start-progress.ts";
 
 /** `process.stdout`, or a stream like it. */
 export type Output = Terminal & Pick<NodeJS.WriteStream, "on" | "removeListener"> & { readonly isTTY?: boolean };
@@ -39,22 +40,26 @@ function terminalView({ names, env, stdout }: ViewOptions): View {
   const colour = env.NO_COLOR === undefined || env.NO_COLOR === "";
   const lines = childLog(names, { pretty: true, colour });
   const screen: LiveScreen = liveScreen(stdout);
+  let hasStarted = false;
   return {
     log: (node, line) => screen.log(lines.show(node, line).text),
     watch: (watched, ending) => {
       const width = (stdout.columns ?? 80) - 1;
       const table = renderStatusTable(watched.map(rowOf), { colour, width });
       const hint = ending ? "Stopping; a second Ctrl-C kills." : "Ctrl-C stops all nodes.";
-      screen.table(["", ...(ending ? [] : startProgress(watched)), ...table.split("\n"), hint]);
+      const progress = ending || hasStarted ? [] : startProgress(watched);
+      hasStarted = progress.length === 0;
+      screen.table(["", ...progress, ...table.split("\n"), hint]);
     },
     close: screen.close,
   };
 }
 
-/** Stands above the table, whose end may not fit on the screen. Empty once all nodes have started. */
+/** Stands above the table, whose end may not fit on the screen. Empty once all nodes know the leader. */
 function startProgress(watched: readonly Watched[]): string[] {
-  const started = watched.filter(({ status, busy }) => isStarted(status ?? busy?.last)).length;
-  return started === watched.length ? [] : [`${started} of ${watched.length} nodes are running`];
+  const steps = watched.map(({ status, busy }) => stepsOfStart(status ?? busy?.last ?? busy !== undefined));
+  const { part, text } = startProgressOf(steps);
+  return text === undefined ? [] : [`${Math.floor(100 * part)}%: ${text}`];
 }
 
 function rowOf({ name, status, before, busy, supervisor }: Watched): StatusRow {

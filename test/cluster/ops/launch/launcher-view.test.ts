@@ -116,7 +116,7 @@ test("on a terminal: the logs, then the table with what each node does, then wha
   t.deepEqual(lines.slice(1), [
     "node1 | oops",
     "",
-    "1 of 2 nodes are running",
+    "45%: loading the program, 1 of 2 nodes done",
     "NODE   ROLE      TERM  COMMIT  CMD/S  CPU  PEERS  RESTARTS",
     "node0  follower     3    1200      -  50%    2/3         0",
     "node1  down         -       -      -    -      -         0",
