@@ -47,6 +47,7 @@ import { urlsOf } from "./addresses.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
 import { signersWith } from "./core/drafts.ts";
 import { createIdentity, type Identity } from "./core/identity.ts";
+import { restMs } from "./core/numbering.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
 import { stuckMs } from "./core/spare-nodes.ts";
 import { answeringNodes, type Config, type Limits, newestOf } from "./core/state.ts";
@@ -178,6 +179,7 @@ export const limitsDefault: Limits = {
   chunkRequestsMax: 1000,
   chunkBytesMax: 1024 * 1024,
   stuckMs,
+  restMs,
   checkMs,
 };
 
@@ -190,6 +192,7 @@ export function scaledLimits(scale = 1): Limits {
     maxMs: scale * maxMs,
     lateMs: scale * lateMs,
     stuckMs: scale * stuckMs,
+    restMs: scale * restMs,
     checkMs: scale * checkMs,
   };
 }

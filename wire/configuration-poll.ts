@@ -21,6 +21,7 @@ import {
   receiveProofs,
   wayTo,
 } from "./proven-changes.ts";
+import { faultyMax } from "./quorum.ts";
 import { beginsWith, signedPrefix } from "./signed-prefix.ts";
 import type { ConfigurationProof, ConfigurationResponse, LogIndex, NodeId } from "./types.ts";
 
@@ -68,6 +69,8 @@ export type ConfigurationPoller = Parts & {
 
 /** Milliseconds until another node is asked: after an answer without news, and without an answer. */
 const restMs = 1000;
+/** The same once f+1 validators have answered. */
+const othersMs = 60_000;
 /** Milliseconds until the same node is asked again. */
 const againMs = 10_000;
 /** Milliseconds until a node that closed the connection is asked again: it may have been upgraded, or only restarted. */
@@ -103,7 +106,8 @@ export function addNode(poller: ConfigurationPoller, node: NodeId, now: number):
 export function removeNode(poller: ConfigurationPoller, node: NodeId, now: number): void {
   const { connected, askedAt, reports, closedAt } = poller;
   connected.delete(node);
-  poller.answered.delete(node);
+  // Another node has to send the changes in its place.
+  if (poller.answered.delete(node)) poller.restsUntil = Math.min(poller.restsUntil, now + restMs);
   const isAsked = now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs;
   // No node of version 0.1 runs after a change: then the node has restarted, or refused the key.
   if (isAsked && !reports.has(node) && poller.newest.configuration.index === 0) closedAt.set(node, now);
@@ -167,14 +171,21 @@ export function receiveConfiguration(
   else if (poller.confirmed !== changes.newest) {
     poller.restsUntil = now;
     askNext(poller, now);
-  } else if (
-    wasAsked &&
-    report !== undefined &&
-    poller.calmMs !== undefined &&
-    poller.answered.size === poller.connected.size
-  )
-    poller.restsUntil = now + poller.calmMs;
+  } else if (wasAsked && report !== undefined && poller.calmMs !== undefined) {
+    if (poller.answered.size === poller.connected.size) poller.restsUntil = now + poller.calmMs;
+    else if (hasEnoughAnswers(poller)) poller.restsUntil = now + Math.min(poller.calmMs, othersMs);
+  }
   return true;
+}
+
+/**
+ * A node that has answered sends later changes unasked, and one of f+1 validators is honest. But a new change of the members may be
+ * forged with stolen keys, which only the other nodes can show. Entry 1 of a new cluster only sets its rules.
+ */
+function hasEnoughAnswers({ answered, newest, changes }: ConfigurationPoller): boolean {
+  const { validators, index } = newest.configuration;
+  if (changes.newest !== changes.trusted && index > 1) return false;
+  return validators.filter(({ id }) => answered.has(id as NodeId)).length > faultyMax(validators.length);
 }
 
 /** A node that answers each request with a false proof gets one more request in each pause, not one for each answer. */

@@ -19,6 +19,7 @@ type NumberingParts = {
   readonly send: (node: NodeId, frame: Uint8Array) => void;
   /** Microseconds since 1970. */
   readonly clockMicros: () => number;
+  readonly restMs: number;
 };
 
 export type Numbering = NumberingParts & {
@@ -42,8 +43,8 @@ export type Numbering = NumberingParts & {
 
 /** Milliseconds to wait for answers: validators of earlier versions do not answer if the clock was set back. */
 const patienceMs = 300;
-/** After this many milliseconds without a command, other processes may have used many numbers. */
-const restMs = 4000;
+/** After this many milliseconds without a command, other processes may have used many numbers; at `timeoutScale` 1. */
+export const restMs = 4000;
 
 export function createNumbering(parts: NumberingParts): Numbering {
   return {
@@ -81,7 +82,7 @@ export function renewNumbers(numbering: Numbering, now: number): void {
 /** To be called before commands are numbered: asks again if this process has sent none for a while. */
 export function renewNumbersAfterRest(numbering: Numbering, now: number): void {
   const { isReady, usedByCommands, busyAt } = numbering;
-  if (isReady && usedByCommands !== undefined && now - busyAt > restMs) renewNumbers(numbering, now);
+  if (isReady && usedByCommands !== undefined && now - busyAt > numbering.restMs) renewNumbers(numbering, now);
   numbering.busyAt = now;
 }
 
@@ -90,7 +91,7 @@ export function renewNumbersAfterRest(numbering: Numbering, now: number): void {
  * and shows nothing about the numbers in use.
  */
 export function countAnswer(numbering: Numbering, sentAt: number, now: number): void {
-  numbering.busyAt = Math.max(numbering.busyAt, Math.min(now, sentAt + restMs));
+  numbering.busyAt = Math.max(numbering.busyAt, Math.min(now, sentAt + numbering.restMs));
 }
 
 /** A connection to this node has opened. */

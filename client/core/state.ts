@@ -9,7 +9,7 @@ import { createLengthWish, type LengthWish } from "./answer-length.ts";
 import type { Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import { createMatching, type Matching, type MatchingConfig } from "./matching.ts";
-import { createNumbering } from "./numbering.ts";
+import { createNumbering, restMs } from "./numbering.ts";
 import { createPending, type Pending, type PendingLimits } from "./pending.ts";
 import { createPreference, type Preference } from "./preference.ts";
 import type { Effect, Emit } from "./protocol.ts";
@@ -23,6 +23,8 @@ export type Limits = PendingLimits &
   RetryLimits & {
     /** The wait for further answers before spare validators are asked again. */
     readonly stuckMs?: number;
+    /** After this time without a command, the used numbers are asked for again. */
+    readonly restMs?: number;
     /** For the host: the wait for any frame before it checks a connection. */
     readonly checkMs?: number;
   };
@@ -102,6 +104,7 @@ export function createState(config: Config): State {
       query: key.identity.query,
       clockMicros: key.clockMicros,
       send,
+      restMs: limits.restMs ?? restMs,
     }),
   };
   return {

@@ -11,7 +11,7 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
 
-const keys = [generateKeyPair(), generateKeyPair()];
+const keys = Array.from({ length: 4 }, generateKeyPair);
 const validators = keys.map(({ publicKey }, id) => ({ id, name: `node${id}`, publicKey }));
 const genesis = { name: "test", validators, clients: [], admins: [] };
 const cluster = clusterIdOf(sha256, genesis);
@@ -32,8 +32,8 @@ const answers = keys.map(({ secretSeed }, node) => {
 
 type Polling = { readonly follower: ReturnType<typeof createPoller>; readonly answer: (node: number) => void };
 
-/** The seconds of the first 40 in which two nodes are asked; they answer at once. */
-function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void): number[] {
+/** The seconds of the first 40 in which the connected ones of four validators are asked; they answer at once. */
+function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void, connected = [0, 1]): number[] {
   const asked: number[] = [];
   const open: number[] = [];
   let now = 0;
@@ -42,7 +42,7 @@ function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void): 
   const follower = createPoller(parts, inForceAtFirst(genesis, cluster));
   const answer = (node: number) =>
     void receiveConfiguration(follower, node as NodeId, answers[node] ?? new Uint8Array(), now);
-  for (const node of [0, 1]) addNode(follower, node as NodeId, now);
+  for (const node of connected) addNode(follower, node as NodeId, now);
   for (; now < 40_000; now += 1000) {
     askNext(follower, now);
     for (const node of open.splice(0)) answer(node);
@@ -69,4 +69,13 @@ test("a new connection is asked without that pause: only then does its node send
     addNode(follower, 0 as NodeId, now);
   });
   t.deepEqual(asked, [0, 1, 13, 28]);
+});
+
+test("f+1 answers suffice, and another node is asked when one of those connections ends", (t) => {
+  const loseFirst = ({ follower }, now) => now === 4_000 && removeNode(follower, 0, now);
+  t.deepEqual(
+    secondsOfRequests(() => undefined, [0, 1, 2, 3]),
+    [0, 1, 16, 31],
+  );
+  t.deepEqual(secondsOfRequests(loseFirst, [0, 1, 2, 3]), [0, 1, 5, 20, 35]);
 });
