@@ -19,7 +19,7 @@ import { becomeLeader } from "./lead.ts";
 import { holds, holdsLockChain, restoreLockChain } from "./log.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import { commitIndexOf, comparePoints, followerOf, pointOf, rankOf, type State } from "./state.ts";
-import { leaderGivesUp, mayAsk, restartTimer, scaled, seesProgress } from "./timers.ts";
+import { beginBackoff, leaderGivesUp, mayAsk, restartTimer, scaled, seesProgress } from "./timers.ts";
 
 /**
  * Enters a higher term. This promises never again to acknowledge, certify or vote for a lower one. It takes a timeout
@@ -33,12 +33,14 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   if (isPlanned) state.endedTerms.planned++;
   else if (state.term > state.origin.term) state.endedTerms.failed++;
   state.term = term;
+  // A node that has only joined the others backs off like them. Otherwise they would disagree on when each candidate is due.
+  if (!isPlanned) beginBackoff(state);
   // A quorum communicated without progress: the next term gets twice the time.
   state.failedTerms++;
   state.askedTerm = Math.max(state.askedTerm, term) as Term;
   state.vote = undefined;
   state.acknowledged = 0 as LogIndex;
-  state.role = followerOf(undefined, undefined);
+  state.role = followerOf(undefined, undefined, state.tick);
   state.timeoutCertificate = certificate;
   state.enteredTick = state.tick;
   state.heldVotes.clear();
@@ -66,13 +68,32 @@ function isFirstElection({ term, origin }: State): boolean {
 }
 
 /** The tick from which on the candidate may get votes in the current term, by its rank. */
-function dueTick(state: State, candidate: NodeId): number {
-  const { candidateDelayTicks, electionTimeoutTicksMin } = state.config;
+function dueTick(
+  state: State,
+  candidate: NodeId,
+  delayTicks: number = scaled(state, state.config.candidateDelayTicks),
+): number {
+  const { electionTimeoutTicksMin } = state.config;
   const rank = rankOf(state, candidate, state.term);
   // A cluster that hands over is often overloaded, and a new one is still connecting: the first candidate's requests may be slow, and a
   // rival would split the votes.
   const headStart = (state.isAfterHandOver || isFirstElection(state)) && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
-  return state.enteredTick + headStart + rank * scaled(state, candidateDelayTicks);
+  return state.enteredTick + headStart + rank * delayTicks;
+}
+
+/**
+ * The tick at which this node becomes a candidate. If no validator of a lower rank has asked for the term, it leaves out one doubling.
+ * Its request is then on its way before any rival is due, even a rival that has counted one failed term less.
+ */
+function candidacyTick(state: State): number {
+  const { config, term, timeouts, timeoutCertificate, validators } = state;
+  const rank = rankOf(state, config.self, term);
+  const hasAsked = (node: NodeId): boolean =>
+    (timeouts.get(node)?.term ?? 0) >= term ||
+    timeoutCertificate?.endorsements.some((one) => one.node === node) === true;
+  const isFirst = validators.every((node) => rankOf(state, node, term) >= rank || !hasAsked(node));
+  const delayTicks = scaled(state, config.candidateDelayTicks);
+  return dueTick(state, config.self, isFirst ? Math.max(config.candidateDelayTicks, delayTicks / 2) : delayTicks);
 }
 
 /**
@@ -82,7 +103,7 @@ export function candidacyIfDue(state: State): Effect[] {
   const { role, vote, config } = state;
   const mayVote = vote === undefined || vote.candidate === config.self;
   if (role.kind !== "follower" || role.leader !== undefined || !mayVote) return [];
-  if (state.timeoutCertificate === undefined || state.tick < dueTick(state, config.self)) return [];
+  if (state.timeoutCertificate === undefined || state.tick < candidacyTick(state)) return [];
   if (!holdsLockChain(state)) return [];
   const writes = restoreLockChain(state).map((write): Effect => ({ kind: "write", write, release: [] }));
   const lock = pointOf(state, state.lock);

@@ -68,7 +68,7 @@ type AcceptedAppend = { readonly prevIndex: LogIndex; readonly endIndex: LogInde
 
 /** A follower's record of how long its leader keeps commands waiting (suspicion.ts). */
 export type Suspicion = {
-  /** When this node learned of the leader. Earlier waits do not count against it. */
+  /** When this node learned of the leader, or entered the term without one. Earlier waits do not count against it. */
   readonly metTick: number;
   /** Time in which a command was late, less a part of the other time. */
   lateTicks: number;
@@ -172,9 +172,9 @@ export type State = {
   deadlineTick: number;
   /** The last progress, or start of a term or leader: the election timer counts from here. */
   restartedTick: number;
-  /** How often the timer has fired since the last progress. */
+  /** How often the timer has fired since the last progress; at least 1 once a term has failed. */
   backoff: number;
-  /** Terms entered since the timer first fired without progress; each doubles the timeouts. */
+  /** Terms entered since the backoff began; each doubles the timeouts. */
   failedTerms: number;
   /** True if the term before this one ended because commands were late. */
   isAfterHandOver: boolean;

@@ -7,7 +7,7 @@ import type { NodeId, Signature, Term, Timeout, TimeoutCertificate } from "../wi
 import { enterTerm } from "./election.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import type { State } from "./state.ts";
-import { drawTimeout, isRecent, leaderGivesUp, seesProgress } from "./timers.ts";
+import { beginBackoff, drawTimeout, isRecent, leaderGivesUp, seesProgress } from "./timers.ts";
 
 /** Asks everyone for a new term, because there was no progress or because others ask for it. This promises nothing. */
 function askFor(state: State, term: Term): Effect[] {
@@ -63,8 +63,8 @@ export function onTimerFired(state: State): Effect[] {
   const isFirst = state.term === state.origin.term;
   const text = `${isFirst ? "holding the first election" : "no progress"}: asking for term ${asked}`;
   const isNews = state.backoff === 0 || asked > state.askedTerm;
-  if (state.backoff === 0) state.failedTerms = 0;
-  state.backoff++;
+  if (state.backoff === 0) beginBackoff(state);
+  else state.backoff++;
   state.deadlineTick =
     state.tick + (isJustConfigured(state) ? Math.ceil(state.config.heartbeatTicks / 2) : drawTimeout(state));
   return [...(isNews ? [{ kind: "note", level: "info", text } as const] : []), ...giveUpTerm(state)];

@@ -19,6 +19,13 @@ export function resetTimeouts(state: State): void {
   restartTimer(state);
 }
 
+/** The first sign that there is no progress: from now on, each new term doubles the timeouts. */
+export function beginBackoff(state: State): void {
+  if (state.backoff > 0) return;
+  state.backoff = 1;
+  state.failedTerms = 0;
+}
+
 /** True if this node has a leader, and has seen progress within the shortest election timeout. */
 export function seesProgress({ role, config, tick, restartedTick }: State): boolean {
   const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);

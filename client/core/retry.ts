@@ -45,10 +45,13 @@ export type Retry = {
   agreedAt: number;
   /** How long the last settled request took. */
   answerMs: number;
-  /** The oldest and the newest of the requests that were last shown to a witness, and when. */
+  /** The oldest and the newest of the requests that were last shown to a new witness, and when. */
   lateRequest: RequestId;
-  shownUpTo: number;
+  lateUpTo: number;
   lateAt: number;
+  /** The newest request that the witnesses have got since, and when. */
+  shownUpTo: number;
+  shownAt: number;
   /** The first request for which there was no room when several were shown. */
   unshown: RequestId | undefined;
   /** Late requests in a row. */
@@ -78,7 +81,9 @@ export function createRetry(limits: RetryLimits): Retry {
     roundKind: "silence",
     agreedAt: never,
     answerMs: 0,
+    lateUpTo: 0,
     shownUpTo: 0,
+    shownAt: never,
     lateRequest: 0 as RequestId,
     lateAt: never,
     unshown: undefined,
@@ -136,8 +141,8 @@ export function lateRequests(retry: Retry, pending: Pending, now: number): Reque
   const [first] = pending.requests;
   if (first === undefined) return [];
   const [oldest, { firstSentAt, repeats }] = first;
-  const { unshown, shownUpTo, lateAt, limits } = retry;
-  if (oldest <= shownUpTo || now - Math.max(firstSentAt, lateAt) < limits.lateMs) return [];
+  const { unshown, lateUpTo, lateAt, limits } = retry;
+  if (oldest <= lateUpTo || now - Math.max(firstSentAt, lateAt) < limits.lateMs) return [];
   retry.lateAt = now;
   // In a flood the leader serves more requests than showing them could demand, so the copies would be wasted.
   if (unshown !== undefined && firstSentAt < lateAt && oldest >= unshown + shownRequestsMax) {
@@ -147,18 +152,41 @@ export function lateRequests(retry: Retry, pending: Pending, now: number): Reque
   // Answers have stopped exactly where the shown requests ended, so the cluster lacks the others.
   if (oldest === unshown && repeats === 0 && now - retry.agreedAt >= limits.lateMs / 2) repeatAll(retry);
   retry.lateRequest = oldest;
-  retry.unshown = undefined;
+  const { shown, beyond } = roomToShow(pending);
+  retry.unshown = shown.length > 1 ? beyond : undefined;
+  retry.lateUpTo = shown.at(-1) ?? oldest;
+  retry.shownUpTo = retry.lateUpTo;
+  retry.shownAt = now;
+  return shown;
+}
+
+/**
+ * True if the present witnesses are to get further requests, which have become late while the shown ones are open. Otherwise a leader
+ * could keep each of them for a second wait, which would only begin after the first.
+ */
+export function showFurther(retry: Retry, pending: Pending, now: number): boolean {
+  const { lateUpTo, shownUpTo, shownAt, limits } = retry;
+  const [oldest = Number.POSITIVE_INFINITY] = pending.requests.keys();
+  if (oldest > lateUpTo || pending.lastRequest <= shownUpTo || now - shownAt < limits.lateMs) return false;
+  const further = roomToShow(pending).shown.filter((id) => id > shownUpTo);
+  const first = further[0] && pending.requests.get(further[0]);
+  if (!first || now - first.firstSentAt < limits.lateMs) return false;
+  retry.shownUpTo = further.at(-1) ?? shownUpTo;
+  retry.shownAt = now;
+  return true;
+}
+
+/** The oldest requests, as far as a witness may get them, and the first one after those. */
+function roomToShow({ requests }: Pending): { shown: RequestId[]; beyond: RequestId | undefined } {
   const shown: RequestId[] = [];
   let bytes = 0;
-  for (const [id, { command }] of pending.requests) {
+  for (const [id, { command }] of requests) {
     bytes += command.length;
     const isFull = shown.length === shownRequestsMax || bytes > shownBytesMax;
-    if (isFull && shown.length > 1) retry.unshown = id;
-    if (isFull && shown.length > 0) break;
-    retry.shownUpTo = id;
+    if (isFull && shown.length > 0) return { shown, beyond: id };
     shown.push(id);
   }
-  return shown;
+  return { shown, beyond: undefined };
 }
 
 /** True if another validator may be a better choice: several late requests in a row may have succeeded only because a witness got them. */

@@ -41,7 +41,7 @@ import {
   raiseSeenIndex,
   receiveAnswer,
 } from "./queries.ts";
-import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequests, repeatAll } from "./retry.ts";
+import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequests, repeatAll, showFurther } from "./retry.ts";
 import { markRecorded, repeatRequests, sendSigned, sendUpTo } from "./send-in-order.ts";
 import { chooseSpare, endOfSpare, endSpare, type SpareEnd, shortenPause, sparingRequestsMax } from "./spare-nodes.ts";
 import { answeringNodes, newestOf, type State } from "./state.ts";
@@ -241,7 +241,11 @@ function onTick(state: State, now: number): void {
 }
 
 function showLateRequests({ retry, pending, preference, pump, witnesses }: State, now: number): void {
-  if (lateRequests(retry, pending, now).length > 0) witnesses.count = 0;
+  if (lateRequests(retry, pending, now).length > 0) witnesses.nodes = [];
+  if (showFurther(retry, pending, now)) {
+    const present = [...preference.connected].filter((node) => witnesses.nodes.includes(node));
+    sendUpTo(pump, present, retry.shownUpTo);
+  }
   const witness = dueWitness(witnesses, { retry, pending, preference }, now);
   if (witness !== undefined) sendUpTo(pump, [witness], retry.shownUpTo);
 }

@@ -13,7 +13,7 @@ export type Witnesses = {
   /** Counts all witnesses so far, so that followers take turns. */
   turn: number;
   /** Witnesses of the requests that were shown last. */
-  count: number;
+  nodes: (NodeId | undefined)[];
 };
 
 /** The time from one witness to the next, in multiples of `lateMs`: a second by default. */
@@ -21,7 +21,7 @@ const pauseFactor = 4;
 
 /** Different clients begin with different followers. */
 export function createWitnesses(client: number): Witnesses {
-  return { turn: client, count: 0 };
+  return { turn: client, nodes: [] };
 }
 
 type Parts = { readonly retry: Retry; readonly pending: Pending; readonly preference: Preference };
@@ -33,9 +33,9 @@ export function dueWitness(
   now: number,
 ): NodeId | undefined {
   const [oldest] = pending.requests.keys();
-  if (oldest === undefined || oldest > retry.shownUpTo || witnesses.count >= preference.needed) return undefined;
-  if (now < retry.lateAt + witnesses.count * pauseFactor * retry.limits.lateMs) return undefined;
+  if (oldest === undefined || oldest > retry.lateUpTo || witnesses.nodes.length >= preference.needed) return undefined;
+  if (now < retry.lateAt + witnesses.nodes.length * pauseFactor * retry.limits.lateMs) return undefined;
   const others = [...preference.connected].filter((node) => node !== preference.chosen).sort((a, b) => a - b);
-  witnesses.count++;
-  return others[witnesses.turn++ % others.length];
+  witnesses.nodes.push(others[witnesses.turn++ % others.length]);
+  return witnesses.nodes.at(-1);
 }

@@ -20,3 +20,23 @@ test("a late command goes to one follower, and each further second to another, u
   cluster.until(() => firstAt.size === 7, 500);
   t.is(cluster.chosenBy(0), cluster.leader());
 });
+
+test("a witness gets each further command once it is late, although the first is still open", (t) => {
+  const cluster = createClosedLoopCluster(1, () => 0);
+  cluster.send(0, undefined, [Uint8Array.of(0)], false);
+  cluster.until(() => cluster.open(0) === 0, 1000);
+  const startMs = cluster.now();
+  const shownAt = new Map();
+  for (let node = 0; node < 4; node++)
+    cluster.corrupt(node, ({ body }) => {
+      if (body.$case !== "command") return 0;
+      const [number] = body.value.payload;
+      if (node !== cluster.leader() && !shownAt.has(number)) shownAt.set(number, cluster.now() - startMs);
+      return Number.POSITIVE_INFINITY;
+    });
+  cluster.send(0, undefined, [Uint8Array.of(1)], false);
+  cluster.after(400, () => cluster.send(0, undefined, [Uint8Array.of(2)], false));
+  cluster.until(() => cluster.now() - startMs > 1000, 2000);
+  t.true(shownAt.get(1) >= 250 && shownAt.get(1) < 320, `${shownAt.get(1)}`);
+  t.true(shownAt.get(2) >= 650 && shownAt.get(2) < 720, `${shownAt.get(2)}`);
+});

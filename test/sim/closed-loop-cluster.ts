@@ -12,6 +12,7 @@ import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId } from "../../wire/types.ts";
+import { seeded } from "../chaos/seeded.ts";
 import { type Client, connect, createClient, receive, sendWishes, type Wish } from "./client.ts";
 import { rightClocks } from "./clocks.ts";
 import { nodeName, simMembers } from "./cluster.ts";
@@ -19,7 +20,6 @@ import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { createDisk } from "./disk.ts";
 import { type NarrowLink, narrowLink } from "./narrow-link.ts";
 import { addInput, costsMs, createThread, paceOn, sendOut, spend, type Thread } from "./processors.ts";
-import { randomBy } from "./random.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
 import { boot, createNode, deliverFrame, postNow, type SimNode, type Surroundings } from "./sim-node.ts";
 
@@ -37,6 +37,8 @@ export type Hold = (passage: Passage) => number;
 
 export type ClosedLoopClusterOptions = {
   readonly nodes?: number;
+  /** Each node draws its timeouts, the phase of its clock and its delays from its own stream of this seed. Default: 1. */
+  readonly seed?: number;
   /** The rate of each node's link in each direction, for all peers and clients together. */
   readonly linkBitsPerSecond?: number;
   /** Between any two members. Default: 1. */
@@ -47,6 +49,8 @@ export type ClosedLoopClusterOptions = {
   readonly votesThroughLeader?: boolean;
   /** All nodes share these, and pay for frames, signatures and syncs. Without them, only checking and applying commands takes time. */
   readonly processors?: { readonly count: number; readonly slowness: number };
+  /** Holds a node's frames back from its start, like `corrupt`. */
+  readonly holds?: ReadonlyMap<number, Hold>;
   /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
   readonly isForgiving?: boolean;
 };
@@ -144,7 +148,7 @@ export function createClosedLoopCluster(
     clients,
     entrances: new Map(),
     liars: new Map(),
-    holds: new Map(),
+    holds: new Map(options.holds),
     options,
     links: nodes.map(() => ({ up: link(), down: link() })),
     threads: threadsOf(nodes, schedule, options),
@@ -152,7 +156,10 @@ export function createClosedLoopCluster(
   };
 
   const around = surroundingsOf(state, apply);
-  for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
+  for (const node of nodes) {
+    const name = nodeName(node.id);
+    boot(node, { ...around, random: seeded(options.seed ?? 1, name) }, seedFor(name));
+  }
   for (let id = 0; id < clientCount; id++) addClient(state, id as ClientId);
   until(state, () => leaderOf(state) >= 0, 60_000);
 
@@ -208,14 +215,13 @@ function addClient(state: State, id: ClientId): void {
   for (const node of nodes) connect(client, node.id);
 }
 
-function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): Surroundings {
+function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): Omit<Surroundings, "random"> {
   const { crypto, members, schedule, threads } = state;
   const nodes = members.validators.size;
   const from = chooseVoting("auto", { nodes, processors: state.options.processors?.count ?? nodes });
   const { votesThroughLeader = from > 0 && nodes >= from } = state.options;
   return {
     paceOf: ({ id }) => (threads[id] === undefined ? inOrder(schedule) : paceOn(threads[id])),
-    random: randomBy(() => 2 ** 31),
     crypto,
     members,
     tickMs: 10,

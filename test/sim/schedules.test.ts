@@ -9,7 +9,7 @@ import type { Invariant } from "./world.ts";
 const count = cases(isSlowTier ? 25 : 12);
 
 test(`${count} schedules keep every invariant and heal`, async (t) => {
-  // Seed 100 runs on real signatures. Few seeds reach a `tooOld` answer; 150 does.
+  // Seed 100 runs on real signatures.
   const reports = [...(await runSchedules(100, 1)), ...(await runSchedules(140, count - 1))];
   // The faults really happened: a simulator without them would keep every invariant too.
   t.true(sum(reports, (report) => report.faults.crashes) > 2.4 * count);
@@ -17,7 +17,14 @@ test(`${count} schedules keep every invariant and heal`, async (t) => {
   t.true(reports.some((report) => report.terms > 4));
   t.true(sum(reports, (report) => report.commands) > 36 * count);
   t.true(sum(reports, (report) => report.clients.restarts) > 0.8 * count);
-  t.true(sum(reports, (report) => report.clients.tooOld) > 0);
+});
+
+test("every invariant holds when results expire before their lost answers are repeated", (t) => {
+  const load = { nodes: 4, clients: 1, commands: 60, processes: 2, faultMs: 3_000 };
+  const options = { ...calm, ...load, expiryEntries: 8, checkpointEvery: 12, clientLoss: 0.5 };
+  const { failure, clients } = simulate({ seed: 1, options });
+  t.is(failure, undefined);
+  t.true(clients.tooOld > 0);
 });
 
 test("commands that are signed on threads keep their order, and take effect once with shared keys and restarts", (t) => {

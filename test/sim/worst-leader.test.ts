@@ -1,8 +1,9 @@
 /** The promise of docs/internals/consensus.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
 import test, { type ExecutionContext } from "ava";
+import { faultyMax } from "../../wire/quorum.ts";
 import { cases, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
-import { describeWorst, play, type Strategy, searchWorst } from "./worst-leader.ts";
+import { describeWorst, play, type Strategy, searchWorst, sendSteadily } from "./worst-leader.ts";
 
 const never = Number.POSITIVE_INFINITY;
 const forAll = (choice: string, ms: number): Strategy =>
@@ -66,9 +67,22 @@ const hidden: readonly Strategy[] = [
   { "command from 3": 1900, rampMs: 4000 },
 ];
 
+const ignoresClients = { ...forAll("command from", never), "command from 3": never };
+const hiding: readonly Strategy[] = [0, 1, 2].flatMap((hidesFrom) => [
+  { hidesFrom, ...ignoresClients, ...forAll("relay from", 90) },
+  { hidesFrom, ...ignoresClients, fillers: 400, firstRelaysMs: 3900 },
+]);
+
+test("a leader that one follower never learns of keeps no command for 8 s, and does not stay while it adds half a second", (t) => {
+  for (const strategy of hiding) {
+    const verdict = play(strategy, 20_000);
+    t.true(verdict.longestMs < 8000 && verdict.meanIfKeptMs < 500, JSON.stringify({ strategy, verdict }));
+  }
+});
+
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {
-  const starts = [...hidden, ...Object.values(replaced)];
-  const { longest, meanIfKept } = searchWorst({ runs: cases(18), seed: searchSeed, forMs: 40_000 }, starts);
+  const starts = [...hidden, ...Object.values(replaced), ...hiding.slice(0, 2)];
+  const { longest, meanIfKept } = searchWorst({ runs: cases(20), seed: searchSeed, forMs: 40_000 }, starts);
   t.true(longest.ms < 10_000, describeWorst(longest));
   t.true(meanIfKept.ms > 50 && meanIfKept.ms < 500, describeWorst(meanIfKept));
 });
@@ -127,5 +141,30 @@ for (const trick of ["hides", "distracts"] as const) {
     const waits = [5000, never].map((busyMs) => waitAfterHandOver(t, trick, busyMs));
     t.log(waits.join());
     t.true(Math.min(...waits) > 4000 && Math.max(...waits) < 10_000);
+  });
+}
+
+/** The figures of the table in consensus.md. */
+for (const [nodes, meanMsMax] of [
+  [4, 500],
+  [7, 700],
+  [16, 1000],
+]) {
+  test(`a leader that hides from f of ${nodes} validators adds under ${meanMsMax} ms on average while it stays`, (t) => {
+    const leader = 1;
+    const hides = ({ direction, other, body }: Passage): number => {
+      if (direction === "in" && "client" in other) return body.$case.startsWith("command") ? never : 0;
+      if (direction === "in") return body.$case === "relay" ? 90 : 0;
+      const isHidden = "node" in other && other.node > leader && other.node <= leader + faultyMax(nodes);
+      return isHidden && body.$case === "appendEntries" ? never : 0;
+    };
+    const cluster = createClosedLoopCluster(1, () => 0.012, { nodes, holds: new Map([[leader, hides]]) });
+    t.is(cluster.leader(), leader);
+    const waitsOf = sendSteadily(cluster, 0, 100);
+    cluster.until(() => cluster.now() > 15_000 || cluster.term() > 1, 20_000);
+    const waits = waitsOf();
+    const meanMs = waits.reduce((sum, ms) => sum + ms) / waits.length;
+    t.log(`mean ${Math.round(meanMs)} ms, longest ${Math.round(Math.max(...waits))} ms`);
+    t.true(meanMs > 100 && meanMs < meanMsMax && Math.max(...waits) < 10_000);
   });
 }

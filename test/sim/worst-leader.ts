@@ -42,6 +42,10 @@ const choices: Readonly<Record<string, readonly number[]>> = {
   accompliceCalls: [0, 0, 0, 30],
   /** It fills the log with so many cheap commands each second, so that the cluster looks busy. */
   fillers: [0, 0, 0, 400],
+  /** It sends this follower no AE from the start of its term on, so that the follower never learns who leads. */
+  hidesFrom: [-1, -1, 0, 1, 2],
+  /** It orders the commands of the first relays after so long, and leaves out those of all later ones. */
+  firstRelaysMs: [0, 0, 0, 1900, 3900],
   /** 1 if the cluster votes through it. */
   votesThroughLeader: [0, 1],
 };
@@ -72,12 +76,18 @@ const workloads = [
 const steadyEveryMs = 100;
 const steady = workloads.length;
 const accomplice = steady + 1;
+/** It has rank 0 in term 1. */
+const firstLeader = 1;
+/** The relays that arrive within this time of the first one count as the first. */
+const firstRelaysWindowMs = 400;
 
 export function play(strategy: Strategy, forMs: number): Verdict {
   const cluster = createClosedLoopCluster(accomplice + 1, applyMs, {
+    holds: new Map([[firstLeader, (passage) => (isHidden(strategy, passage) ? never : 0)]]),
     votesThroughLeader: strategy.votesThroughLeader === 1,
   });
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
+  if (leader !== firstLeader) throw new Error(`node ${leader} has won the first election`);
   cluster.corrupt(leader, holdOf(strategy, cluster, leader));
   const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
   clients.unshift(sendSteadily(cluster, steady, steadyEveryMs));
@@ -139,8 +149,14 @@ export function sendSteadily(cluster: ClosedLoopCluster, client: number, everyMs
 function holdOf(strategy: Strategy, cluster: ClosedLoopCluster, leader: number): Hold {
   const { dripMs = 0, rampMs = 0, faultyMs = never, honestMs = 0 } = strategy;
   const nextDripAt = new Map<number, number>();
+  let firstRelayAt: number | undefined;
   return (passage) => {
     const now = cluster.now();
+    if (isHidden(strategy, passage)) return never;
+    if (strategy.firstRelaysMs && passage.direction === "in" && passage.body.$case === "relay") {
+      firstRelayAt ??= now;
+      return now - firstRelayAt < firstRelaysWindowMs ? firstRelayAt + strategy.firstRelaysMs - now : never;
+    }
     if (faultyMs !== never && now % (faultyMs + honestMs) >= faultyMs) return 0;
     const delayMs = (strategy[choiceOf(passage, leader)] ?? 0) * Math.min(1, now / rampMs);
     const { other, body } = passage;
@@ -149,6 +165,11 @@ function holdOf(strategy: Strategy, cluster: ClosedLoopCluster, leader: number):
     nextDripAt.set(other.client, at + dripMs);
     return at - now;
   };
+}
+
+function isHidden({ hidesFrom }: Strategy, { direction, other, body }: Passage): boolean {
+  const isAppend = direction === "out" && body.$case === "appendEntries";
+  return isAppend && "node" in other && (other.node - firstLeader + 3) % 4 === hidesFrom;
 }
 
 function choiceOf({ direction, other, body }: Passage, leader: number): string {
