@@ -2,15 +2,17 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ExecutionContext } from "ava";
 import { runJuno } from "../../cli/application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
+import type { Layout } from "../../config/layouts.ts";
 import { runHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, eventually, rareHeartbeats, type TestCluster } from "../e2e/cluster-processes.ts";
 import { type CheckoutReader, dismiss, newReader, untilGateway } from "../pages/reader.ts";
 import { unpackReleased } from "./released.ts";
 
@@ -27,6 +29,7 @@ export type Party = {
 export type OldCluster = {
   readonly reader: CheckoutReader;
   readonly cluster: TestCluster;
+  readonly nodeSettings: Readonly<Record<string, string>>;
   readonly north: Party;
   readonly east: Party;
   /** A path in the cluster's folder. */
@@ -41,14 +44,10 @@ export type OldCluster = {
   };
 };
 
-/** At each checkpoint, nodes of both versions compare their states. */
-export const nodeSettings: Readonly<Record<string, string>> = {
-  ...mostlyIdle,
-  JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "300",
-};
-
 /** East's gateway signs as client1, and North's as client3. Everything ends with the test. */
-export async function startOldCluster(t: ExecutionContext, commit: string): Promise<OldCluster> {
+export async function startOldCluster(t: ExecutionContext, commit: string, layout: Layout): Promise<OldCluster> {
+  // At each checkpoint, nodes of both versions compare their states.
+  const nodeSettings = { ...rareHeartbeats, JUNO_THREADS_LAYOUT: layout, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "300" };
   const reader = newReader();
   t.teardown(() => dismiss(reader));
   const dir = join(reader.folder, "juno-data");
@@ -65,6 +64,7 @@ export async function startOldCluster(t: ExecutionContext, commit: string): Prom
   await juno("contract", "publish", "std/money", "std/deal", "--timeout", "180");
 
   const ports = await freePorts(3, "127.0.0.1");
+  const partnerPorts = ports.slice(0, 2);
   mkdirSync(at("east"));
   const settings = `listen = "http://127.0.0.1:${ports.pop()}"\nclient = "../client1/config.toml"`;
   writeFileSync(at("east/config.toml"), `[gateway]\n${settings}\n`);
@@ -80,7 +80,16 @@ export async function startOldCluster(t: ExecutionContext, commit: string): Prom
     startParty(t, reader, "gateway", entry),
     startParty(t, reader, "east", entry),
   ]);
-  return { reader, cluster, north, east, at, old, juno: verbsIn(dir, runJuno) };
+  // A gateway can be ready before it listens to its partners.
+  for (const port of partnerPorts) await eventually(`a listener at port ${port}`, () => isListening(port));
+  return { reader, cluster, nodeSettings, north, east, at, old, juno: verbsIn(dir, runJuno) };
+}
+
+async function isListening(port: number): Promise<true | undefined> {
+  const socket = connect(port, "127.0.0.1");
+  const isConnected = await once(socket, "connect").catch(() => undefined);
+  socket.destroy();
+  return isConnected && true;
 }
 
 function verbsIn(dir: string, run: typeof runJuno): Juno {

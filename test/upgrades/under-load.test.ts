@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
 import { stateAt } from "../../cluster/replica/state-at.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import type { Layout } from "../../config/layouts.ts";
 import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -12,7 +13,7 @@ import { type Entry, openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
 import { blocksOf, follow } from "../package/follow-page.ts";
-import { nodeSettings, type OldCluster, startOldCluster } from "./old-cluster.ts";
+import { type OldCluster, startOldCluster } from "./old-cluster.ts";
 import {
   type Answer,
   importer,
@@ -31,21 +32,20 @@ const firstPostings = 100;
 const headStartMs = 100;
 
 /** Nodes of an earlier version must keep working among nodes that vote as those of a large cluster do. */
-const newSettings = { ...nodeSettings, JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
+const newSettings = { JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
 
-for (const [version, commit, rules] of [
-  ["0.4", "c63d8f04", 4],
-  ["0.5", "44803890", 5],
-  ["0.6", "f0ddd487", 5],
+for (const [version, commit, rules, layout] of [
+  ["0.4", "c63d8f04", 4, "single"],
+  ["0.5", "44803890", 5, "single"],
+  ["0.6", "f0ddd487", 5, "spread"],
 ] as const) {
-  testWith(commit, `a busy cluster of ${version} is upgraded node by node, and nothing is lost or done twice`, (t) =>
-    upgrade(t, commit, rules),
-  );
+  const title = `a busy cluster of ${version} in the layout ${layout} is upgraded node by node, and nothing is lost or done twice`;
+  testWith(commit, title, (t) => upgrade(t, commit, rules, layout));
 }
 
-async function upgrade(t: ExecutionContext, released: string, rules: number): Promise<void> {
+async function upgrade(t: ExecutionContext, released: string, rules: number, layout: Layout): Promise<void> {
   t.timeout(600_000);
-  const running = await startOldCluster(t, released);
+  const running = await startOldCluster(t, released, layout);
   const { reader, north, east, old, juno, at } = running;
   await old.juno("books", "open", "trade", "--currency", "USD");
   await old.juno("books", "import", "trade", writePostings(running, 1, firstPostings));
@@ -58,6 +58,7 @@ async function upgrade(t: ExecutionContext, released: string, rules: number): Pr
   writeFileSync(at("disclosure.json"), await old.juno("deal", "disclose", deal.id, "--step", "1"));
 
   await upgradeNodes(t, running, users, rules);
+  for (const node of [0, 1, 2, 3]) t.like(await eventually("a status", () => running.cluster.status(node)), { layout });
   // North's gateway also goes back once.
   for (const [party, entry] of [
     [north, junoEntry],
@@ -100,7 +101,7 @@ function imported(added: number, present: number): string {
 
 async function upgradeNodes(
   t: ExecutionContext,
-  { cluster, juno }: OldCluster,
+  { cluster, juno, nodeSettings }: OldCluster,
   users: readonly User<unknown>[],
   rules: number,
 ): Promise<void> {
@@ -111,15 +112,11 @@ async function upgradeNodes(
       await t.throwsAsync(juno("rules", String(newestRules)), {
         message: new RegExp(`node${node} (would stop|did not report)`),
       });
-    t.is(
-      await underLoad(
-        users,
-        sleep(headStartMs).then(() => cluster.end(node, "SIGTERM")),
-      ),
-      0,
-    );
+    const stopped = cluster.processes[node];
+    const ended = sleep(headStartMs).then(() => cluster.end(node, "SIGTERM"));
+    t.is(await underLoad(users, ended), 0, stopped?.output);
     const { commitIndex } = await eventually("a status", () => cluster.status((node + 1) % 4));
-    cluster.start(node, newSettings);
+    cluster.start(node, { ...nodeSettings, ...newSettings });
     const caughtUp = eventually(`node${node} to catch up`, async () => {
       const row = (await juno("status", "--timeout", "60")).split("\n").find((line) => line.startsWith(`node${node} `));
       const cells = row?.split(/ +/) ?? [];
