@@ -8,8 +8,17 @@ import { visible } from "../print-data.ts";
 import { isGone } from "../with-gateway.ts";
 import type { FileJob } from "./file-job.ts";
 import { postingsOfAccount } from "./look-up.ts";
-import { amountOf, type BankMatch, type BookLine, findMirrored, isStanding } from "./match-bank.ts";
+import {
+  amountOf,
+  type BankMatch,
+  type BookLine,
+  findMirrored,
+  hasSameReference,
+  isRepeatedFile,
+  isStanding,
+} from "./match-bank.ts";
 import { legsKey } from "./references.ts";
+import type { RunningBalance } from "./sheet/bank-rows.ts";
 import { addMistake, quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 
@@ -25,14 +34,11 @@ type DayEnd = {
 const settlingMs = 7 * 86_400_000;
 const yearMs = 366 * 86_400_000;
 
-/** Adds a mistake to the job, or says how far the balances could be checked. */
-export async function checkBalances(job: FileJob, match: BankMatch, allowSimilar: boolean): Promise<void> {
-  const { session, book, checked, mistakes } = job;
+/** Adds a mistake to the job, or says how far the balances could be checked. True if they show that the paired rows are in the book. */
+export async function checkBalances(job: FileJob, match: BankMatch, allowSimilar: boolean): Promise<boolean> {
+  const { checked, mistakes } = job;
   const { balance } = checked;
-  const say = (text: string): void => void session.context.process.stderr.write(`${visible(text)}\n`);
-  const show = (units: bigint): string => showAmount(units, book.decimals);
   const ends = balance === undefined ? [] : dayEnds(job, match, balance.opening);
-  const [first] = ends;
   const agrees = ({ inFile, inBook }: DayEnd): boolean => inFile === inBook;
   // A card payment can have a day of the previous export. The file's opening balance then includes later lines of the book.
   const agreesFrom = ends.findIndex(agrees);
@@ -43,33 +49,88 @@ export async function checkBalances(job: FileJob, match: BankMatch, allowSimilar
   if (mirrored?.row !== undefined) {
     const flaw = `the book has this row with the opposite sign, as ${quoted(mirrored.posting.ref)}`;
     const remedy =
-      "use the same --money-in as before, or first take the earlier import back with juno books undo. Only if it is another payment, add --allow-similar";
-    return addMistake(mistakes, {
-      line: mirrored.row.line,
-      column: checked.referenceColumn,
-      text: `${flaw}; ${remedy}`,
-    });
-  }
-  if (agreesInEnd) return say(`With these rows, ${match.account} agrees with the file's balances.`);
-  if (balance === undefined || first === undefined)
-    return say(
+      "if it is a refund or another payment, add --allow-similar. Otherwise use the same --money-in as before, or first take the earlier import back with juno books undo";
+    addMistake(mistakes, { line: mirrored.row.line, column: checked.referenceColumn, text: `${flaw}; ${remedy}` });
+  } else if (balance === undefined)
+    say(
+      job,
       `The import could not check the balance of ${match.account}, since it reads no running balance in the file. Compare it with the bank's statement.`,
     );
-  const offset = first.inBook - first.inFile;
+  else if (agreesInEnd) say(job, describeAgreement(job, match, balance, ends));
+  else await checkDifference(job, match, balance, ends);
+  return agreesInEnd;
+}
+
+function say({ session }: FileJob, text: string): void {
+  session.context.process.stderr.write(`${visible(text)}\n`);
+}
+
+/** Equal figures prove less if the import had to turn a sign or to leave out a line to get them. */
+function describeAgreement(job: FileJob, match: BankMatch, balance: RunningBalance, ends: readonly DayEnd[]): string {
+  const { checked, plan } = job;
+  const { account, lines, opening } = match;
+  if (balance.isTurned)
+    return `The file's balances fit ${account} only with the opposite sign, as a card's debt does. Check the direction of one payment.`;
+  const counted = new Set(ends.flatMap(({ extra }) => extra));
+  const leftOut = lines.find((line) => line.row === undefined && isStanding(line) && !counted.has(line));
+  const advice = `Compare ${account} with the bank's latest balance.`;
+  if (leftOut !== undefined)
+    return `The file's balances fit ${account} only without ${quoted(leftOut.posting.ref)}, which may be from later on ${checked.lastDay}. ${advice}`;
+  // If the file ends within a day, an equal line of that day may be a later payment. Only the bank's later balances would show it.
+  const skipped = lines.find(
+    ({ row, posting }) =>
+      row?.day === checked.lastDay && !(checked.hasIdentifiers && hasSameReference(checked, row, posting)),
+  );
+  const atEnd =
+    opening +
+    sumOf(
+      job,
+      lines.map(({ amount }) => amount),
+    );
+  const fillsGap = match.matched.size < match.rows.length && (plan.before.get(account) ?? 0n) !== atEnd;
+  if (skipped?.row !== undefined && fillsGap)
+    return `warning: line ${skipped.row.line} is taken for the book's ${quoted(skipped.posting.ref)}, but may be another payment if the file ends within that day. ${advice}`;
+  return `With these rows, ${account} agrees with the file's balances.`;
+}
+
+/** Warns of a difference that the book's earlier history can explain, and adds a mistake for any other. */
+async function checkDifference(
+  job: FileJob,
+  match: BankMatch,
+  balance: RunningBalance,
+  ends: readonly DayEnd[],
+): Promise<void> {
+  const { book, mistakes } = job;
+  const [first] = ends;
+  if (first === undefined) throw new Error("assert: a file has a day");
+  const show = (units: bigint): string => showAmount(units, book.decimals);
+  const unchecked = `To import without this check, add --ignore ${balance.column.position + 1}`;
+  if (balance.opening !== 0n && correctedOpening(job, match) === -balance.opening)
+    return addMistake(mistakes, {
+      line: match.rows[0]?.line ?? 1,
+      column: balance.column,
+      text: `${match.account} has ${show(-balance.opening)} before these rows, which fits the file only in the other direction; use the opposite --money-in, or correct the sign of the opening balance. ${unchecked}`,
+    });
+  const offsetOf = ({ inBook, inFile }: DayEnd): bigint => inBook - inFile;
   const startsWrong =
-    offset !== 0n && (meetsOnFirstDay(job, match, balance.opening) || (await wasProvisional(job, match, offset)));
-  const wrong = startsWrong ? first : ends.find(({ inFile, inBook }) => inBook - inFile !== offset);
+    offsetOf(first) !== 0n &&
+    (meetsOnFirstDay(job, match, balance.opening) || (await wasProvisional(job, match, offsetOf(first))));
+  const settled = (offsetOf(first) !== 0n && afterLateRows(match, balance, ends)) || first;
+  const wrong = startsWrong ? first : ends.find((end) => end.day > settled.day && offsetOf(end) !== offsetOf(settled));
   const {
     day,
     inBook,
     inFile,
     extra: [extra],
-  } = wrong ?? first;
+  } = wrong ?? settled;
   const figures = `at the end of ${day}, ${match.account} would have ${show(inBook)}, but the file gives ${show(inFile)}`;
   if (wrong === undefined)
     return say(
-      `warning: ${figures}. The difference is the same on all its days: the book lacks an opening balance or an earlier export, or has a wrong posting up to that day.`,
+      job,
+      `warning: ${figures}. The difference is the same on all later days: the book lacks an opening balance or an earlier export, or has a wrong posting up to that day.`,
     );
+  if (isRepeatedFile(job.checked, match))
+    return say(job, `warning: ${figures}. The book has all these rows; a later export may have added a late one.`);
   const remedy =
     extra === undefined
       ? "export whole days, from an earlier day on, or enter the opening balance if the book lacks it"
@@ -77,8 +138,23 @@ export async function checkBalances(job: FileJob, match: BankMatch, allowSimilar
   addMistake(mistakes, {
     line: match.rows.filter((row) => row.day >= day).reduce((a, b) => (b.day < a.day ? b : a)).line,
     column: balance.column,
-    text: `${figures}; ${remedy}. To import without this check, add --ignore ${balance.column.position + 1}`,
+    text: `${figures}; ${remedy}. ${unchecked}`,
   });
+}
+
+/** The last day of the previous export, if the file reaches back into its days only with new rows that the bank has booked late. */
+function afterLateRows(
+  { rows, matched }: BankMatch,
+  { openingDay }: RunningBalance,
+  ends: readonly DayEnd[],
+): DayEnd | undefined {
+  const last = ends.findLast(({ extra }) => extra.length > 0);
+  if (last === undefined || rows.some(({ line, day }) => day <= last.day && matched.has(line))) return undefined;
+  if (last.day <= openingDay) return last;
+  // The order of the balances does not show a late row, so a new row with the amount of such a line may have moved instead.
+  const amounts = new Set(ends.flatMap(({ extra }) => extra.map(({ amount }) => amount)));
+  const mayHaveMoved = rows.some((row) => !matched.has(row.line) && amounts.has(amountOf(row)));
+  return mayHaveMoved || last === ends.at(-1) ? undefined : last;
 }
 
 /** Adds a mistake if the first or the last row states the account's balance. Only the book shows this, if the file has just one such row. */

@@ -12,7 +12,7 @@ import { isGone } from "../with-gateway.ts";
 import { type Compared, compare } from "./compare.ts";
 import { type BookJob, type FileFlags, type FileJob, readFile } from "./file-job.ts";
 import { fatesOf, lookUp } from "./look-up.ts";
-import { compareBank, matchBank, nameOf } from "./match-bank.ts";
+import { compareBank, hasSameReference, matchBank } from "./match-bank.ts";
 import { revisionOf, withoutRevision } from "./references.ts";
 import { batchesOf, counted, startProgress } from "./send-all.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
@@ -79,7 +79,12 @@ export async function findImported(
     throw new Stop(
       `Nothing was sent: the book has ${counted(count)} at these entries, not ${wanted}. Use the command that the import has printed`,
     );
-  const reversed = await addFromFile(await readFile(job, { ...flags, isUndo: true }, file), flags, file, all);
+  // A range that does not begin and end with a posting is not the one that an import has printed.
+  const isPrinted =
+    wanted !== undefined ||
+    [entries?.first, entries?.last].every((end) => all.postings().some(({ index }) => index === end));
+  const fileJob = await readFile(job, { ...flags, isUndo: true }, file);
+  const reversed = await addFromFile(fileJob, { entries, isPrinted }, file, all);
   const named = () => all.postings().filter(({ line }) => line !== undefined);
   if (countOf(named()) + reversed >= (wanted ?? Number.POSITIVE_INFINITY)) return { ...all, postings: named };
   if (!hasLog && wanted !== undefined)
@@ -87,7 +92,7 @@ export async function findImported(
       "Nothing was sent: the file lacks postings of that import, and this gateway cannot list them. Give the file as it was imported, or use a gateway that has the whole log",
     );
   const unnamed = signed().filter(({ line }) => line === undefined);
-  await requireReversed(job, unnamed, count, wanted !== undefined);
+  await checkUnnamed(job, unnamed, count, wanted !== undefined);
   return { ...all, postings: named };
 }
 
@@ -107,13 +112,8 @@ async function addFromLog({ session, book }: BookJob, { first, last }: Entries, 
   }
 }
 
-/** Throws `Stop` if any of these postings is in effect. `count` is the number of the signer's postings at the entries. */
-async function requireReversed(
-  job: BookJob,
-  unnamed: Iterable<Found>,
-  count: number,
-  hasForeign: boolean,
-): Promise<void> {
+/** Names those of the postings that are in effect, and throws `Stop` if `--postings` was given. `count` is the number of the signer's postings at the entries. */
+async function checkUnnamed(job: BookJob, unnamed: Iterable<Found>, count: number, hasCount: boolean): Promise<void> {
   const refs: string[] = [];
   for (const batch of batchesOf(unnamed)) {
     const used = await lookUp(
@@ -124,14 +124,24 @@ async function requireReversed(
   }
   if (refs.length === 0) return;
   const listed = `${refs.slice(0, 10).map(quoted).join(", ")}${refs.length > 10 ? ", …" : ""}`;
-  const remedy = hasForeign
-    ? "Some may be from that import, so give the file as it was imported"
-    : `If they are from that import, add --postings ${count}; if none is, add --postings ${count - refs.length}`;
-  throw new Stop(visible(`Nothing was sent: these entries also have ${listed}, which the file lacks. ${remedy}`));
+  const flaw = `these entries also have ${listed}, which the file lacks`;
+  if (hasCount)
+    throw new Stop(
+      visible(`Nothing was sent: ${flaw}. Some may be from that import, so give the file as it was imported`),
+    );
+  const remedy = `If all postings at these entries are from that import, add --postings ${count}`;
+  job.session.context.process.stderr.write(
+    `${visible(`warning: ${flaw}. This leaves ${counted(refs.length)} in the book. ${remedy}`)}\n`,
+  );
 }
 
 /** Returns how many of the file's postings are at the entries and reversed already. It does not add those. */
-async function addFromFile(job: FileJob, { entries }: ImportedFlags, file: string, all: Imported): Promise<number> {
+async function addFromFile(
+  job: FileJob,
+  { entries, isPrinted }: { readonly entries: Entries | undefined; readonly isPrinted: boolean },
+  file: string,
+  all: Imported,
+): Promise<number> {
   const { session, staging, checked, mistakes } = job;
   const match =
     checked.account === undefined
@@ -150,9 +160,9 @@ async function addFromFile(job: FileJob, { entries }: ImportedFlags, file: strin
       const refuse = (text: string): void =>
         addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
       // A bank's row may have been entered by hand, or have come from another export.
-      const isForeign = match !== undefined && found !== undefined && nameOf(found) !== nameOf(posting);
+      const isForeign = match !== undefined && found !== undefined && !hasSameReference(checked, posting, found);
       if (skipped !== undefined) all.skipped[skipped]++;
-      else if (isForeign && entries === undefined) {
+      else if (isForeign && !isPrinted) {
         all.skipped.kept++;
         session.context.process.stderr.write(
           `${visible(`warning: line ${posting.line} is left alone, since the book has it as ${quoted(ref)}`)}\n`,

@@ -13,9 +13,10 @@ import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
 import { checkBalances, checkOuterRows } from "./check-balances.ts";
+import { checkOverlap } from "./check-overlap.ts";
 import { type Compared, compare, type Status, whyConflict, whyRestored } from "./compare.ts";
 import { type FileFlags, type FileJob, readFile, withBook, wordsOf } from "./file-job.ts";
-import { type BankMatch, compareBank, matchBank, nameOf } from "./match-bank.ts";
+import { type BankMatch, compareBank, hasSameReference, matchBank } from "./match-bank.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
 import { legsKey, withoutRevision } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
@@ -113,6 +114,7 @@ async function compareAll(
   const edited: string[] = [];
   const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
   const bank = await checkBank(job, flags);
+  const twins = new Set(bank?.distinct.values().map(({ posting }) => contentsOf(posting)));
   const alike = { count: 0, kinds: new Set<string>() };
   using finder = openSimilarFinder({
     ...job,
@@ -144,7 +146,8 @@ async function compareAll(
           alike.count++;
           if (alike.kinds.size < renumberedMin) alike.kinds.add(similar.get(one)?.ref ?? "");
         }
-        const note = noteOn(job, one, similar.get(one));
+        const hasTwin = similar.has(one) || (twins.size > 0 && twins.has(contentsOf(posting)));
+        const note = noteOn(job, one, hasTwin);
         if (note !== undefined)
           notes.set(note, {
             first: { ...posting, ref: found?.ref ?? posting.ref },
@@ -173,13 +176,14 @@ async function compareAll(
 /** Undefined unless the file is about one account, whose lines the gateway has. */
 async function checkBank(
   job: FileJob,
-  { allowSimilar = false, allowRepeats }: ImportFlags,
+  { allowSimilar = false, allowRepeats, prefix }: ImportFlags,
 ): Promise<BankMatch | undefined> {
   if (job.checked.account === undefined) return undefined;
   try {
     const match = await matchBank(job, job.checked.account, allowSimilar);
     if (!allowRepeats) await checkOuterRows(job, match);
-    if (job.mistakes.count === 0) await checkBalances(job, match, allowSimilar);
+    const isProven = job.mistakes.count === 0 && (await checkBalances(job, match, allowSimilar));
+    if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix);
     return match;
   } catch (error) {
     if (!isGone(error)) throw error;
@@ -206,12 +210,12 @@ function conflictOf({ checked }: FileJob, compared: Compared, similar: Similar |
 function noteOn(
   { book, checked }: FileJob,
   { posting, ref, status, found }: Compared,
-  similar: Similar | undefined,
+  hasTwin: boolean,
 ): string | undefined {
   if (status === "unknown") return "In the book, but this gateway lacks the contents, so the ledger compares them";
   if (status === "reversed") return "Reversed in the book, and not posted again";
   if (checked.account !== undefined && found !== undefined) {
-    if (nameOf(found) !== nameOf(posting))
+    if (!hasSameReference(checked, posting, found))
       return `Skipped, since ${visible(checked.account)} has this amount on this day under another reference (if they are other payments, add --allow-similar)`;
     if (legsKey(found) !== legsKey(posting))
       return "In the book with another counterpart, which stays unless you undo the earlier import";
@@ -221,7 +225,7 @@ function noteOn(
   if (posting.day <= (book.closed ?? "")) return `Will be refused, since the book is closed up to ${book.closed}`;
   if (ref !== posting.ref && ref !== withoutRevision(ref))
     return "Replacing a reversed posting, with an ending such as ~2 after the reference";
-  return similar && equalNote;
+  return hasTwin ? equalNote : undefined;
 }
 
 function addResult(run: Run, posting: CheckedPosting, sent: Sent): void {

@@ -1,7 +1,8 @@
 /**
- * Finds out which rows of a bank's export a book has already.
+ * Pairs the rows of a bank's export with the book's lines that may be the same payments. `check-overlap.ts` decides whether that is shown.
  *
- * Rule  a row is recognised by its day and the bank's own leg, since people edit all else
+ * Rule  a row is paired by its day and the bank's own leg, since people edit all else
+ * Rule  equal amounts under different identifiers are different payments
  * Rule  each leg in the book stands for at most one row, so equal payments are counted
  */
 import { readAmount } from "../../sdk/decimals.ts";
@@ -10,6 +11,7 @@ import { type Compared, compare } from "./compare.ts";
 import type { FileJob } from "./file-job.ts";
 import { type Fate, fatesOf, lookUp, negated, postingsOfAccount } from "./look-up.ts";
 import { datedReference, isDerived, legsKey, referenceKey, revisionOf, undoOf, withoutRevision } from "./references.ts";
+import type { CheckedFile } from "./sheet/check-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 import { areOtherMemos } from "./similar.ts";
 
@@ -29,16 +31,42 @@ export type BankMatch = {
   readonly lines: readonly BookLine[];
   /** By the row's line in the file. */
   readonly matched: Map<number, BookLine>;
+  /** The lines that equal a row, but have an identifier of their own. */
+  readonly distinct: Set<BookLine>;
+  /** The lines whose reference may be another identifier, or one that was entered by hand. */
+  readonly contested: Set<BookLine>;
   /** The references that the new rows have got. */
   readonly chosen: Set<string>;
 };
 
 type Likeness = (posting: Omit<CheckedPosting, "line">) => string;
 
-/** The reference without the endings that have made it unique. */
-export function nameOf({ ref, day }: Pick<CheckedPosting, "ref" | "day">): string {
+/** Equal amounts occur by chance, but rarely this many different ones. */
+const beyondChance = 3;
+
+/** The reference without the endings that have made it unique. An identifier never gets a day as its ending, but may contain one. */
+function nameOf({ hasIdentifiers }: CheckedFile, { ref, day }: Pick<CheckedPosting, "ref" | "day">): string {
   const stem = withoutRevision(ref);
-  return isDerived(stem) ? stem : (stem.split(`-${day}`)[0] ?? stem);
+  return hasIdentifiers ? stem : stem.replace(new RegExp(`-${day}(-[1-9]\\d*)?$`), "");
+}
+
+export function hasSameReference(checked: CheckedFile, row: CheckedPosting, posting: JournalPosting): boolean {
+  return nameOf(checked, row) === nameOf(checked, posting);
+}
+
+/** A bank's import posts two legs, with the account's own first. The book does not record more about a posting's origin. */
+export function mayBeImported({ account }: BankMatch, { posting: { legs, reverses } }: BookLine): boolean {
+  return reverses === null && legs.length === 2 && legs[0]?.account === account;
+}
+
+export function countAmounts(lines: readonly BookLine[]): number {
+  return new Set(lines.map(({ amount }) => amount)).size;
+}
+
+/** True if the book has the whole file. One amount can recur by chance, as a fare does, so it takes two to show that. */
+export function isRepeatedFile(checked: CheckedFile, { rows, lines, matched }: BankMatch): boolean {
+  const own = lines.filter(({ row, posting }) => row !== undefined && hasSameReference(checked, row, posting));
+  return matched.size === rows.length && countAmounts(own) > 1;
 }
 
 export function amountOf({ legs }: CheckedPosting): string {
@@ -52,21 +80,33 @@ export function isStanding({ posting, fate }: BookLine): boolean {
 /** With `needsReference`, a posting under another reference is another payment. Rejects with `gone` if the gateway lacks lines of these days. */
 export async function matchBank(job: FileJob, account: string, needsReference: boolean): Promise<BankMatch> {
   const rows = [...job.staging.postings()];
-  const match: BankMatch = { account, rows, ...(await readLines(job, account)), matched: new Map(), chosen: new Set() };
+  const match: BankMatch = {
+    account,
+    rows,
+    ...(await readLines(job, account)),
+    matched: new Map(),
+    distinct: new Set(),
+    contested: new Set(),
+    chosen: new Set(),
+  };
+  const { checked } = job;
   const standing = match.lines.filter(isStanding);
   const reversed = match.lines.filter(
     ({ posting, fate }) => posting.reverses === null && !fate.isInEffect && !fate.hasUndo,
   );
-  pair(match, standing, nameOf);
-  if (needsReference) {
-    pair(match, reversed, (posting) => nameOf(posting) + legsKey(posting));
-    return match;
-  }
+  pair(match, standing, (posting) => nameOf(checked, posting));
+  pair(match, reversed, (posting) => nameOf(checked, posting) + legsKey(posting));
+  if (needsReference) return match;
+  findOtherIdentifiers(checked, match, [...standing, ...reversed]);
+  const candidates = standing.filter((line) => !match.distinct.has(line));
   // Among equal payments, texts and accounts decide which one is new.
-  const candidates = withoutOtherIdentifiers(job, rows, standing);
   for (const likeness of [({ memo }) => memo, legsKey, () => ""] satisfies Likeness[])
     pair(match, candidates, likeness);
-  pair(match, reversed, legsKey);
+  pair(
+    match,
+    reversed.filter((line) => !match.distinct.has(line)),
+    legsKey,
+  );
   // The bank lists a returned payment as two rows, and the book may have it as a posting and its reversal.
   const unlisted = new Set(match.lines.filter(({ row }) => row === undefined).map(({ posting }) => posting.ref));
   const returns = match.lines.filter(
@@ -105,32 +145,45 @@ function pair({ rows, matched }: BankMatch, lines: readonly BookLine[], likeness
   }
 }
 
-/**
- * Leaves out the lines that have another number of the file's own form, if their memos tell them from the rows with the same legs.
- * An export can begin or end within a day, so on those two days another identifier is enough.
- */
-function withoutOtherIdentifiers(
-  { checked }: FileJob,
-  rows: readonly CheckedPosting[],
-  lines: readonly BookLine[],
-): readonly BookLine[] {
-  if (checked.references === "made") return lines;
-  const byLegs = Map.groupBy(rows, (row) => row.day + legsKey(row));
-  const formOf = (ref: string): string =>
-    ref.replaceAll(/[a-z\d]{12,}/gi, ({ length }) => "#".repeat(length)).replaceAll(/[a-f\d]/gi, "#");
-  const forms = new Set(rows.map(({ ref }) => formOf(ref)));
-  const keys = new Set(rows.map(({ ref }) => referenceKey(ref)));
-  return lines.filter(({ posting }) => {
-    const isOther = forms.has(formOf(nameOf(posting))) && !keys.has(referenceKey(nameOf(posting)));
-    if (!isOther) return true;
-    if (checked.hasIdentifiers && [checked.firstDay, checked.lastDay].includes(posting.day)) return false;
-    const isNumbered = /\d/.test(nameOf(posting)) && !isDerived(nameOf(posting));
-    const equal = byLegs.get(posting.day + legsKey(posting));
-    return !(isNumbered && equal?.every(({ memo }) => areOtherMemos(memo, posting.memo)));
-  });
+/** Fills `distinct` and `contested` from the unpaired lines that an import may have posted under a reference of its file. */
+function findOtherIdentifiers(checked: CheckedFile, match: BankMatch, lines: readonly BookLine[]): void {
+  if (checked.references === "made") return;
+  const open = match.rows.filter(({ line }) => !match.matched.has(line));
+  const byLegs = Map.groupBy(open, (row) => row.day + legsKey(row));
+  const equalRows = ({ posting }: BookLine): readonly CheckedPosting[] =>
+    byLegs.get(posting.day + legsKey(posting)) ?? [];
+  const named = lines.filter(
+    (line) => line.row === undefined && mayBeImported(match, line) && !isDerived(withoutRevision(line.posting.ref)),
+  );
+  const others = named.filter(
+    (line) => equalRows(line).length > 0 && equalRows(line).every((row) => isOtherPayment(checked, row, line.posting)),
+  );
+  const alike = others.filter((line) => equalRows(line).some(({ memo }) => memo === line.posting.memo));
+  const mayBeRenumbered = countAmounts(alike) >= beyondChance && others.length === named.length;
+  // If rows of this file were imported after the line, an earlier version may have skipped the equal row, rightly or not.
+  const known = [...match.matched.values()].map(({ posting }) => posting);
+  const lastIndex = known.reduce((last, { index }) => Math.max(last, index), 0);
+  const lastDay = known.reduce((last, { day }) => (day > last ? day : last), "");
+  const mayBeRepeated = open.length <= others.length;
+  for (const line of others) {
+    const mayBeSkipped = line.posting.index < lastIndex && (mayBeRepeated || line.posting.day <= lastDay);
+    (mayBeRenumbered || mayBeSkipped ? match.contested : match.distinct).add(line);
+  }
+  if (checked.hasIdentifiers) for (const line of named) if (!match.distinct.has(line)) match.contested.add(line);
 }
 
-/** A row and its opposite in the book, if the book has more of the file's rows with the opposite sign than with their own. */
+/** For a posting with the row's day and legs. It has to look like this import's own, since a reference may also be a voucher's number. */
+function isOtherPayment(checked: CheckedFile, row: CheckedPosting, posting: JournalPosting): boolean {
+  const own = referenceKey(nameOf(checked, row));
+  const theirs = referenceKey(nameOf(checked, posting));
+  // A prefix or a spreadsheet may have changed the identifier.
+  if (own.endsWith(theirs) || theirs.endsWith(own)) return false;
+  const isUnsorted = row.legs[1]?.account === checked.counterpart;
+  if (!checked.hasIdentifiers) return isUnsorted && !isDerived(row.ref) && areOtherMemos(row.memo, posting.memo);
+  return isUnsorted ? (row.memo === "") === (posting.memo === "") : row.memo !== "" && row.memo === posting.memo;
+}
+
+/** A row and its opposite in the book, if the file overlaps the book better with the opposite sign. A refund or two do not show that. */
 export function findMirrored(match: BankMatch): BookLine | undefined {
   const standing = match.lines.filter(isStanding);
   const opposite: BookLine[] = standing.map(({ posting, amount, fate }) => ({
@@ -140,7 +193,10 @@ export function findMirrored(match: BankMatch): BookLine | undefined {
   }));
   const matched = new Map<number, BookLine>();
   pair({ ...match, matched }, opposite, () => "");
-  return matched.size > match.matched.size
+  const lacksNone = opposite.every((line) => line.row !== undefined || !mayBeImported(match, line));
+  const isWhole = matched.size > 1 && matched.size === match.rows.length;
+  const overlaps = lacksNone || isWhole || countAmounts([...matched.values()]) >= beyondChance;
+  return overlaps && matched.size > match.matched.size
     ? opposite.find(({ row }) => row && !match.matched.has(row.line))
     : undefined;
 }

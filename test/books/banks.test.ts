@@ -5,6 +5,7 @@ import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
+import { bank, bookOpener, textOf } from "./bank-book.ts";
 import { read } from "./read-sheet.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
@@ -13,33 +14,10 @@ const running = await startBooks();
 const { dir, at, url, client } = running;
 const { books, must } = verbsOf(running);
 const reader = openLedger(url()).books;
-const bank = ["--account", "Bank", "--counterpart", "Unsorted"];
+const openBook = bookOpener(running);
 const plain = "Date,Description,Amount";
 const balanced = `${plain},Balance`;
 const payments = "reference,date,from,to,amount,memo";
-
-/** `@13` stands for a day, and `|` for a line's end. */
-const textOf = (rows: string): string => rows.replaceAll("@", "2025-03-").replaceAll("|", "\n");
-
-let count = 0;
-async function openBook() {
-  const name = `book${++count}`;
-  await must("open", name, "--currency", "EUR");
-  return {
-    name,
-    balance: async (search = "Bank") => Number((await reader.balances(name, { search })).balances[0]?.balance ?? 0),
-    post: (day: string, ...words: string[]) => must("post", name, ...words, "--day", textOf(day)),
-    reverse: (day: string, ...words: string[]) => must("reverse", name, ...words, "--day", textOf(day)),
-    load: async (rows: string, ...flags: string[]) => {
-      const file = at(`${++count}.csv`);
-      writeFileSync(file, textOf(rows));
-      const ended = await books("import", name, file, ...flags);
-      const printed = /books undo \S+ \S+ --entries.*/.exec(ended.stderr)?.[0].split(" ");
-      const undo = (...more: string[]) => runJunoHere([...(printed ?? []), "--timeout", "120", ...more]);
-      return { ...ended, file, printed, undo };
-    },
-  };
-}
 
 const raw = `${plain},Cat|@13,ACME,1000,Sales|@14,LANDLORD,-800,Rent`;
 const morning = `${balanced}|@13,Pay,100,100|@14,Metro,-3,97`;
@@ -90,7 +68,13 @@ const seconds: Readonly<Record<string, Second>> = {
     /end of 2025-03-14, Bank would have 97.00, but the file gives 94.00/,
   ],
   "another payment later that day": [morning, `${balanced}|@14,Tea,-4,93|@15,Shop,-10,83`, 0, 83, /agrees/],
-  "only that day's beginning": [`${morning}|@14,Tea,-4,93`, morning, 0, 93, /agrees/],
+  "only that day's beginning": [
+    `${morning}|@14,Tea,-4,93`,
+    morning,
+    0,
+    93,
+    /fit Bank only without .* later on 2025-03-14/,
+  ],
   "a payment that has moved": [
     morning,
     `${balanced}|@13,Pay,100,100|@17,Metro,-3,97`,
@@ -235,8 +219,9 @@ test.serial("undo follows the log, whatever the file now says, and periods show 
   const corrected = sales.replace(/A2.*?\|/, "");
   writeFileSync(file, textOf(corrected));
   const withoutCount = await books(...printed.slice(1, 6));
-  t.regex(withoutCount.stderr, /also have "A2", which the file lacks.* --postings 3/);
-  t.deepEqual([withoutCount.code, (await undo()).code, await book.balance()], [2, 0, 0]);
+  t.regex(withoutCount.stderr, /warning: .* also have "A2", which the file lacks.* --postings 3/);
+  t.deepEqual([withoutCount.code, await book.balance()], [0, 5000]);
+  t.deepEqual([(await undo()).code, await book.balance()], [0, 0]);
   await book.reverse("@13", "A1~undo", "--as", "back");
   t.regex((await book.load(corrected)).stderr, /"back" has put it into the book again.*\nNothing was sent/);
   t.like((await reader.balances(book.name, { month: "2025-03" })).balances, [

@@ -3,7 +3,7 @@
 /** These take too long for the quick tier. `./scripts/test.sh --times` shows the time of each file. */
 const long = [
   "actors/message-costs",
-  "books/{organisation,released-module,routes,verbs}",
+  "books/{organisation,overlaps,released-module,routes,verbs}",
   "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
   "deals/{gateways,mishaps,simulation}",
   "e2e/*",

@@ -18,7 +18,14 @@ export type BankRow = {
 };
 
 /** `opening` is the account's balance before the file's rows, with the book's sign. The rows give all later balances. */
-export type RunningBalance = { readonly column: Column; readonly opening: bigint };
+export type RunningBalance = {
+  readonly column: Column;
+  readonly opening: bigint;
+  /** The day of the row that follows the opening balance. Rows that were booked late have earlier days. */
+  readonly openingDay: string;
+  /** True if the column has the opposite of the book's sign. */
+  readonly isTurned: boolean;
+};
 
 /** A row, with one column read as the balance after it. */
 type Link = { readonly row: BankRow; readonly balance: bigint | undefined };
@@ -125,7 +132,8 @@ export function checkBankRows(checking: Checking, inFile: readonly BankRow[]): R
     const remedy = `add missing rows, and delete repeated rows and totals. To import without this check, add --ignore ${reading.column.position + 1}`;
     addMistake(mistakes, { line: broken.row.line, column: reading.column, text: `${flaw}; ${remedy}` });
   }
-  return { column: reading.column, opening: reading.opening };
+  const { opening, openingDay, isTurned } = reading;
+  return { column: reading.column, opening, openingDay, isTurned };
 }
 
 /** A row is a payment if it changes the running balance by its amount. The first row may set that balance instead. */
@@ -176,7 +184,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
         balance: row.numbers[i] === undefined ? undefined : sign * row.numbers[i],
       }));
       for (const order of [links, links.toReversed(), chained(links), byDay(links)]) {
-        const reading = readInOrder(column, order);
+        const reading = readInOrder(column, order, sign < 0n);
         if (reading === undefined || !(isTitled || reading.fits > reading.breaks.length)) continue;
         if (best === undefined || (best.breaks.length - reading.breaks.length || reading.fits - best.fits) > 0)
           best = reading;
@@ -186,7 +194,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
   return best;
 }
 
-function readInOrder(column: Column, links: readonly Link[]): Reading | undefined {
+function readInOrder(column: Column, links: readonly Link[], isTurned: boolean): Reading | undefined {
   const breaks: Reading["breaks"][number][] = [];
   let opening: bigint | undefined;
   let expected = 0n;
@@ -201,7 +209,8 @@ function readInOrder(column: Column, links: readonly Link[]): Reading | undefine
     expected = balance;
     previous = balance;
   }
-  return opening === undefined ? undefined : { column, opening, links, fits, breaks };
+  const openingDay = links[0]?.row.day ?? "";
+  return opening === undefined ? undefined : { column, opening, openingDay, isTurned, links, fits, breaks };
 }
 
 function sortedByDay(links: readonly Link[]): Link[] {

@@ -33,6 +33,8 @@ export type CheckedFile = Totals & {
   readonly references: "given" | "composed" | "made";
   /** The one account that the file is about. */
   readonly account: string | undefined;
+  /** The opposite account of the rows that name none. */
+  readonly counterpart: string | undefined;
   /** True if a column gives each posting a reference that no other file uses for another one. */
   readonly hasIdentifiers: boolean;
   /** Where to report a mistake of a whole posting. */
@@ -127,6 +129,7 @@ async function checkCopy(
   return {
     ...totals,
     account: options.account,
+    counterpart: options.counterpart,
     hasIdentifiers: reference !== undefined && !hasFreeText(sheet),
     mark: notation.mark,
     notes: [

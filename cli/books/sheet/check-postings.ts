@@ -5,10 +5,11 @@ import { flawOfName } from "../limits.ts";
 import { datedReference, derivedStem, isSamePosting, spellingKey } from "../references.ts";
 import { type BankRow, bankRowOf, checkBankRows, isEmptyBalance, type RunningBalance } from "./bank-rows.ts";
 import { hasFreeText } from "./columns.ts";
+import { isDay } from "./dates.ts";
 import { addMistake, quoted } from "./mistakes.ts";
 import { type Checking, type ReadRow, rowReader, sumOf, Wrong } from "./read-row.ts";
 import { type Entry, partsOf } from "./split-entry.ts";
-import type { CheckedPosting, StagedRow } from "./staging.ts";
+import type { CheckedPosting, StagedRow, Staging } from "./staging.ts";
 
 /** The sum of the debits lets an accountant compare the file with its source. */
 export type Totals = {
@@ -119,7 +120,7 @@ function referenceOf(checking: Checking, { row, legs }: ReadRow, day: string): s
   ]);
   const { reference = "" } = row.cells;
   const text = reference !== "" && flawOfName(prefix + reference) === undefined ? prefix + reference : "";
-  const { count, first } = staging.countEqual(stem + text, day, row);
+  const { count, first } = countRepeats(checking, stem + text, day, row);
   if (first !== undefined && !allowRepeats)
     throw new Wrong(
       row,
@@ -130,6 +131,21 @@ function referenceOf(checking: Checking, { row, legs }: ReadRow, day: string): s
   return staging.hasPosting(text)
     ? datedReference(text, day, staging.countEqual(`${day} ${text}`, day, row).count)
     : text;
+}
+
+/** Like `countEqual`, but rows that differ in a further date, such as the day of posting, are no repeats. An empty cell shows no difference. */
+function countRepeats(
+  { staging }: Checking,
+  contents: string,
+  day: string,
+  row: StagedRow,
+): ReturnType<Staging["countEqual"]> {
+  const equal = staging.countEqual(contents, day, row);
+  const dates = row.unused?.map((cell) => (isDay(cell) ? cell : "")) ?? [];
+  if (dates.every((date) => date === "")) return equal;
+  const filledAlike = staging.countEqual(`${contents}\nfilled ${dates.map((date) => date !== "")}`, day, row);
+  const datedAlike = staging.countEqual(`${contents}\ndated ${dates}`, day, row);
+  return filledAlike.count === equal.count ? { ...datedAlike, count: equal.count } : equal;
 }
 
 function entryOf(checking: Checking, read: readonly ReadRow[]): Entry {

@@ -11,7 +11,7 @@ type Suspicion = {
   readonly matters: (cell: string) => boolean;
   /** Continues a sentence about the cell, and ends with a remedy. */
   readonly text: string;
-  /** True if negative amounts in the file show that the column only repeats their sign. */
+  /** True if the column does not matter as long as it only repeats the amounts' signs. */
   readonly yieldsToSigns?: boolean;
   /** True if the import goes on. */
   readonly isNotice?: boolean;
@@ -19,7 +19,13 @@ type Suspicion = {
 
 type Finding = Mistake & { readonly isNotice: boolean };
 
-export type Watch = Suspicion & { readonly column: Column; lead: number; first?: Finding };
+/** `signs` has the amounts' signs in the rows that a bank would mean as money coming in, and as money going out. */
+export type Watch = Suspicion & {
+  readonly column: Column;
+  readonly signs: { readonly incoming: Set<number>; readonly outgoing: Set<number> };
+  lead: number;
+  first?: Finding;
+};
 
 const codes = new Set(Intl.supportedValuesOf("currency"));
 const notBooked =
@@ -91,17 +97,25 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
 
 export function watchesOf(sheet: Sheet): Watch[] {
   return unusedColumns(sheet).flatMap((column) =>
-    suspicionsOf(sheet, column).map((one) => ({ ...one, column, lead: 0 })),
+    suspicionsOf(sheet, column).map((one) => ({
+      ...one,
+      column,
+      signs: { incoming: new Set<number>(), outgoing: new Set<number>() },
+      lead: 0,
+    })),
   );
 }
 
-export function watchRow(watches: readonly Watch[], { line, cells }: Row): void {
+/** `sign` is that of the row's amount: -1, 0 or 1. */
+export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: number): void {
   for (const watch of watches) {
     const { column, fits, matters, text, isNotice = false } = watch;
     const cell = cells[column.position]?.trim() ?? "";
     if (cell === "") continue;
     const isFitting = fits(cell);
     watch.lead += isFitting ? 1 : -1;
+    if (isFitting && watch.yieldsToSigns && sign !== 0)
+      watch.signs[directionOf(cell) === 1 || sideOf(cell) === -1 ? "incoming" : "outgoing"].add(sign);
     if (isFitting && watch.first === undefined && matters(cell))
       watch.first = {
         line,
@@ -112,8 +126,15 @@ export function watchRow(watches: readonly Watch[], { line, cells }: Row): void 
   }
 }
 
+/** A card's export or a cash book has the opposite signs, which only a minus on an incoming row shows. */
+function repeatsSigns({ incoming, outgoing }: Watch["signs"]): boolean {
+  const isAsBank = !incoming.has(-1) && !outgoing.has(1);
+  const isOpposite = incoming.has(-1) && !incoming.has(1) && !outgoing.has(-1);
+  return isAsBank || isOpposite;
+}
+
 export function findingsOf(watches: readonly Watch[], hasSigns: boolean): Finding[] {
-  return watches.flatMap(({ first, lead, yieldsToSigns }) =>
-    lead >= 0 && !(hasSigns && yieldsToSigns) ? (first ?? []) : [],
+  return watches.flatMap(({ first, lead, yieldsToSigns, signs }) =>
+    lead >= 0 && !(hasSigns && yieldsToSigns && repeatsSigns(signs)) ? (first ?? []) : [],
   );
 }

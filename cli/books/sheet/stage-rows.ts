@@ -45,19 +45,16 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     count++;
     const flaw = flawOfRow(sheet, row);
     if (flaw !== undefined) return void addMistake(mistakes, flaw);
-    watchRow(watches, row);
     const cells = cellsOf(row);
+    const sign = options.account === undefined ? 0 : signOfAmount(cells.amount ?? "", style);
+    watchRow(watches, row, sign);
     const { date = "" } = cells;
     const reference = (isFreeText ? undefined : cells.reference) ?? `${numberRows}${count}`;
     if (date !== lastDate) observeCell(orders, { line, column: columns.date, text: date });
     lastDate = date;
     for (const role of ["amount", "debit", "credit"] as const)
       if (cells[role]) observeCell(marks, { line, column: columns[role], text: cells[role] });
-    hasSigns ||=
-      options.account !== undefined &&
-      decimalMarks.some((mark) =>
-        readDecimal(cells.amount ?? "", mark, { ...style, hasSides: false })?.startsWith("-"),
-      );
+    hasSigns ||= sign < 0;
     const isContinued = reference === "" && above !== "" && columns.account !== undefined;
     if (reference === "" && !isContinued) {
       const or =
@@ -89,6 +86,12 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   for (const one of [order, mark]) if (typeof one !== "string") addMistake(mistakes, one);
   const hasOrder = dates !== undefined || orders.refuted.size > 0;
   return typeof order === "string" && typeof mark === "string" ? { order, hasOrder, mark } : undefined;
+}
+
+/** The decimal mark is not known yet, and does not change the sign. */
+function signOfAmount(cell: string, style: AmountStyle): number {
+  const readings = decimalMarks.map((mark) => readDecimal(cell, mark, { ...style, hasSides: false }));
+  return Math.sign(Number(readings.find((decimal) => decimal !== undefined) ?? 0));
 }
 
 /** In a file about one account, the signs may be all that gives a direction. */
