@@ -95,7 +95,8 @@ async function askLedger(
     fail(context, flags.at === undefined ? exitCodes.verification : exitCodes.failed, state.reason);
     return;
   }
-  const { stateMachine, index } = state.value;
+  const { stateMachine, index, doubt } = state.value;
+  if (doubt !== undefined) stderr.write(`warning: ${doubt}\n`);
   const bytes = new TextEncoder().encode(`${module}\n${expression}`);
   const { ok, text } = showOutcome(stateMachine.query(bytes));
   stdout.write(

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { flawOfOrigin } from "../../cluster/ops/recover/check-origin.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
-import { loadForReplay } from "../../config/files/application-file.ts";
+import { loadForReplay, replacementLines } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { usableProcessors } from "../../config/processors.ts";
@@ -14,7 +14,7 @@ import { auditText } from "../../ledger/audit/audit-text.ts";
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type OutputForm, renderItems } from "../print-data.ts";
+import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 import { auditInParallel } from "./parallel-audit.ts";
 
@@ -77,8 +77,10 @@ async function auditOrigin(
     (error: Error) => error,
   );
   progress.finish();
-  if (flaw instanceof Error) fail(context, exitCodes.usage, flaw.message);
-  else if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
+  if (flaw instanceof Error) return fail(context, exitCodes.usage, flaw.message);
+  if (old.value.genesis.application !== undefined)
+    for (const line of replacementLines()) stderr.write(`${visible(line)}\n`);
+  if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
   else stderr.write(`origin: the log and state of the previous cluster, up to index ${successor.origin?.index}\n`);
 }
 

@@ -73,7 +73,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       replayWith: {
         ...applicationFlag,
         variadic: true,
-        brief: "A module that replays the old log; repeat it for each version",
+        brief: "A version that replays the old log, or HASH=FILE to replace one; repeat it for each",
       },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },

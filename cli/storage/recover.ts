@@ -11,6 +11,7 @@ import {
   loadApplication,
   loadForReplay,
   loadNamedVersions,
+  replacementLines,
 } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
@@ -68,7 +69,9 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   });
   progress.finish();
   if (!made.ok) return fail(this, made.isUsage ? exitCodes.usage : exitCodes.failed, made.reason);
-  stdout.write(`${[...summary(made.value), ...keysInForce(made.value)].join("\n")}\n`);
+  stdout.write(
+    `${[...summary(made.value), ...replacementLines().map(visible), ...keysInForce(made.value)].join("\n")}\n`,
+  );
   const data = old.value.gateway?.config.gateway.data;
   const reached = Math.max(0, ...(data === undefined ? [] : copiesIn(data)).map(({ last }) => last));
   if (reached > made.value.index)

@@ -5,12 +5,18 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
-import { MissingApplication, moduleOf } from "../../config/files/application-file.ts";
+import {
+  isCorrecting,
+  MissingApplication,
+  moduleOf,
+  requireNamedVersions,
+} from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { withoutRepeatedRows } from "../../hopper/run/tables/repeated-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { versionAt } from "../../wire/application-version.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { LogIndex } from "../../wire/types.ts";
@@ -115,30 +121,56 @@ function startApplier(
 
 type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf">> & {
   readonly onProgress?: ((applied: number, total: number) => void) | undefined;
+  /** Results that differ from the validators' reports only cause a warning. */
+  readonly mayDiffer?: boolean;
 };
 
-/** Opens an applier that makes no checkpoints, and applies the log up to `upTo`. */
+/**
+ * Opens an applier that makes no checkpoints, and applies the log up to `upTo`. Throws if the results differ from the validators'
+ * reports, unless a corrected module has run.
+ */
 export function replayUpTo(options: ReplayOptions): OpenApplier | undefined {
   const { log, upTo, onProgress } = options;
-  // An application may be replayed by a corrected module, so its roots are compared; `state.comparisons` has the result.
-  const rootQuorum = log.genesis.application && Number.POSITIVE_INFINITY;
-  const ioOf: ApplierOptions["ioOf"] = (machine) => offlineIo(machine, rootQuorum);
-  const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf });
+  if (log.genesis.application !== undefined && hasUpgrade(log))
+    requireNamedVersions(bytesToHex(log.genesis.application));
+  const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf: offlineIo });
   if (applier === undefined) return undefined;
   const from = applier.state.appliedIndex;
   for (const segment of segmentsOf(log, from, upTo)) {
     receive(applier.state, { kind: "replay", segments: [segment] });
     onProgress?.(lastOf(segment) - from, upTo - from);
   }
+  const difference = differenceOf(applier.state);
+  if (difference === undefined) return applier;
+  if (!options.mayDiffer && !isCorrecting()) throw new Error(difference);
+  options.warn(difference);
   return applier;
 }
 
-function offlineIo(machine: NodeStateMachine, rootQuorum: number | undefined): Omit<Io, "spill"> {
+/** Says so if f+1 validators have reported other results than this applier has computed. */
+export function differenceOf({ comparisons }: State): string | undefined {
+  const { disagreement } = comparisons.results;
+  if (disagreement === undefined) return undefined;
+  const difference = `RESULTS DIFFER: by index ${disagreement.index}, this replay has given other results than the validators reported`;
+  if (isCorrecting()) return difference;
+  return `${difference}. Use their versions of Node.js and Juno, or see docs/operating/recovery.md, Validators that disagree`;
+}
+
+function hasUpgrade({ configurations, base, last, read }: KnownLog): boolean {
+  return configurations
+    .map(({ origin }) => origin.index)
+    .filter((index) => index > base && index <= last)
+    .some((index) => read(index, index).some(({ first, entries }) => versionAt(entries, index - first) !== undefined));
+}
+
+function offlineIo(machine: NodeStateMachine): Omit<Io, "spill"> {
+  // No number of differing reports stops the replay halfway: `state.comparisons` has the result at its end.
+  const rootQuorum = (): number | undefined => machine.rootQuorum() && Number.POSITIVE_INFINITY;
   const never = (): never => {
     throw new Error("assert: no checkpoint is due, and no state is compared");
   };
   return {
-    machine: { ...machine, agreed: () => undefined, rootQuorum: () => rootQuorum, lastGas: () => 0 },
+    machine: { ...machine, agreed: () => undefined, rootQuorum, lastGas: () => 0 },
     checkpoint: never,
     hashState: never,
     agreed: never,

@@ -11,16 +11,23 @@ import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { Segment } from "../../wire/entries.ts";
 import { originIndexOf } from "../../wire/genesis.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
+import { compareLaterReports } from "./compare-later-reports.ts";
 import { type KnownLog, openLedgerFile } from "./known-log.ts";
 import { replayUpTo } from "./open-applier.ts";
 
-type StateAt = { readonly stateMachine: StateMachine; readonly index: number };
+type StateAt = {
+  readonly stateMachine: StateMachine;
+  readonly index: number;
+  /** Why an application's last results were not compared with the validators' reports. */
+  readonly doubt: string | undefined;
+};
 
 const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 
 /**
  * Audits the whole ledger and applies its committed entries up to `at`, or all of them if `at` is undefined. A certified checkpoint
- * takes the place of missing entries. Refuses a damaged ledger, and an index that is not committed.
+ * takes the place of missing entries. Refuses a damaged ledger, an index that is not committed, and results that differ from the
+ * validators' reports.
  */
 export function stateAt(options: FilesOptions, at: number | undefined): Checked<StateAt> & { readonly isUsage?: true } {
   const report = auditFiles(options);
@@ -32,10 +39,11 @@ export function stateAt(options: FilesOptions, at: number | undefined): Checked<
   if (index < origin) return refuse(`this cluster begins at index ${origin}; use a ledger of the cluster before it`);
   const refusals: string[] = [];
   try {
-    const stateMachine = replay(options, index, (text) => refusals.push(text));
-    if (stateMachine !== undefined) return { ok: true, value: { stateMachine, index } };
+    const value = replay(options, index, (text) => refusals.push(text));
+    if (value !== undefined) return { ok: true, value };
   } catch (error) {
-    return { ...refuse(because(error)), ...(error instanceof MissingApplication && { isUsage: true }) };
+    if (error instanceof MissingApplication) return { ...refuse(because(error)), isUsage: true };
+    return refuse([because(error), ...refusals.slice(-1)].join("; "));
   }
   const missing = report.missing.findLast(({ first }) => first <= index);
   const advice =
@@ -45,7 +53,7 @@ export function stateAt(options: FilesOptions, at: number | undefined): Checked<
   return refuse([...refusals, `${advice}, as further --ledger FILE`].join("; "));
 }
 
-function replay(options: FilesOptions, upTo: LogIndex, warn: (text: string) => void): StateMachine | undefined {
+function replay(options: FilesOptions, upTo: LogIndex, warn: (text: string) => void): StateAt | undefined {
   using opened = new DisposableStack();
   const scratch = opened.use(mkdtempDisposableSync(join(tmpdir(), "juno-state-"))).path;
   const spill = opened.adopt(createScratchFile(join(scratch, "results")), ({ close }) => close());
@@ -53,7 +61,13 @@ function replay(options: FilesOptions, upTo: LogIndex, warn: (text: string) => v
   const log = joinedLogs(ledgers.map((one) => one.log)).find(({ base, last }) => base <= upTo && upTo <= last);
   if (log === undefined) return undefined;
   const folders = log.base === 0 ? [] : ledgers.flatMap(({ stateFolder }) => stateFolder(scratch) ?? []);
-  return replayUpTo({ log, folders, upTo, spill, warn, onProgress: options.onProgress })?.machine;
+  const replaying = { log, folders, upTo, spill, warn };
+  const applier = replayUpTo({ ...replaying, onProgress: options.onProgress });
+  if (applier === undefined) return undefined;
+  // Unlike contracts, an application may depend on the machine, so its last results need a check too.
+  const doubt = log.genesis.application && compareLaterReports(applier.state, log);
+  const answering = applier.state.appliedIndex > upTo ? replayUpTo(replaying) : applier;
+  return answering && { stateMachine: answering.machine, index: upTo, doubt };
 }
 
 /** Joins the logs that touch or overlap. */

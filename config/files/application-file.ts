@@ -20,9 +20,16 @@ export const applicationName = "application.mjs";
 /** The modules that this thread has loaded, by their SHA-256 in hex. */
 const loaded = new Map<string, ApplicationModule>();
 
-/** A corrected module. In the cluster whose first version is `first`, it `replaces` the one version that the operator has not named. */
-type StandIn = { readonly first: string; readonly module: LoadedApplication; replaces?: string };
-let standIn: StandIn | undefined;
+/** A corrected module for a version of the cluster whose first version is `first`. `isNamed`: the operator gave that version's hash. */
+type Replacement = {
+  readonly first: string;
+  readonly module: LoadedApplication;
+  readonly isNamed: boolean;
+  isUsed: boolean;
+};
+
+/** By the SHA-256 of the version that each replaces. */
+const replacements = new Map<string, Replacement>();
 
 /** The operator has not named the version with this hash. */
 export class MissingApplication extends Error {
@@ -148,21 +155,51 @@ export function isLoaded(hash: string): boolean {
   return loaded.has(hash);
 }
 
-/** Loads the versions with which a verb replays a log, and forgets all others. With `correcting`, the last one may stand in for a version of that cluster. */
+/**
+ * Loads the versions with which a verb replays a log, and forgets all others. With `correcting`, `HASH=FILE` replaces that version of that
+ * cluster. A single plain file replaces the first version, until the ledger turns out to have another.
+ */
 export async function loadForReplay(paths: readonly string[], correcting?: Genesis): Promise<Checked<undefined>> {
   loaded.clear();
-  standIn = undefined;
-  for (const [position, path] of paths.entries()) {
+  replacements.clear();
+  const first = correcting?.application && bytesToHex(correcting.application);
+  for (const text of paths) {
+    const [, named, path = text] = (first === undefined ? null : /^([0-9a-f]{64})=(.+)$/s.exec(text)) ?? [];
     const file = readApplication(path);
     if (!file.ok) return file;
-    if (correcting?.application === undefined || position < paths.length - 1) await loadVersion(file.value);
-    else {
-      const module = await loadApplication(file.value);
-      if (!module.ok) return module;
-      standIn = { first: bytesToHex(correcting.application), module: module.value };
+    const isCorrection = named !== undefined || (paths.length === 1 && bytesToHex(file.value.hash) !== first);
+    if (first === undefined || !isCorrection) {
+      await loadVersion(file.value);
+      continue;
     }
+    const version = named ?? first;
+    if (replacements.has(version)) return refuse(`two files replace the version ${version}; leave one out`);
+    const module = await loadApplication(file.value);
+    if (!module.ok) return module;
+    replacements.set(version, { first, module: module.value, isNamed: named !== undefined, isUsed: false });
   }
   return { ok: true, value: undefined };
+}
+
+/** For a ledger with several versions, where a plain file could mean any of them. Throws `MissingApplication` if it has run already. */
+export function requireNamedVersions(first: string): void {
+  const replacement = replacements.get(first);
+  if (replacement === undefined || replacement.isNamed || replacement.first !== first) return;
+  replacements.delete(first);
+  if (replacement.isUsed) throw new MissingApplication(first);
+}
+
+/** True once a corrected module has run in the place of a version. */
+export function isCorrecting(): boolean {
+  return replacements.values().some(({ isUsed }) => isUsed);
+}
+
+/** A line for each corrected module, to be shown after the replay. */
+export function replacementLines(): string[] {
+  return [...replacements].map(
+    ([version, { module, isUsed }]) =>
+      `${module.path} ${isUsed ? "replaced" : "was NOT USED: the replay did not run"} the version with SHA-256 ${version}`,
+  );
 }
 
 /** `loadForReplay` for the flag `--application`, which a cluster needs if and only if it runs an application. */
@@ -173,16 +210,13 @@ export async function loadNamedVersions(genesis: Genesis, paths: readonly string
 
 /** A version of the application whose first one is `first`. Throws `MissingApplication`. */
 export function moduleOf(first: string, hash: string): ApplicationModule {
-  const module = loaded.get(hash);
-  if (
-    standIn?.first === first &&
-    (module === undefined || [standIn.replaces, bytesToHex(standIn.module.hash)].includes(hash))
-  ) {
-    standIn.replaces ??= hash;
-    if (standIn.replaces === hash) return standIn.module;
-    // It cannot be two versions. If the log names this very file, the other one was forgotten.
-    throw new MissingApplication(isLoaded(standIn.replaces) ? hash : standIn.replaces);
+  if (hash !== first) requireNamedVersions(first);
+  const replacement = replacements.get(hash);
+  if (replacement?.first === first) {
+    replacement.isUsed = true;
+    return replacement.module;
   }
+  const module = loaded.get(hash);
   if (module === undefined) throw new MissingApplication(hash);
   return module;
 }

@@ -42,19 +42,16 @@ type Options = {
 export function continueState(options: Options): ContinuedState | undefined {
   const { log, folders, scratch, onProgress, onWarning: warn = () => undefined } = options;
   const spill = createScratchFile(join(scratch, "results"));
-  const applier = replayUpTo({ log, folders, upTo: log.last, spill, warn, onProgress });
+  using failing = new DisposableStack();
+  failing.defer(spill.close);
+  // Contracts have no module to correct, so false reports with stolen keys could otherwise prevent any recovery.
+  const mayDiffer = log.genesis.application === undefined;
+  const applier = replayUpTo({ log, folders, upTo: log.last, spill, warn, onProgress, mayDiffer });
   const logHash = log.hashAt(log.last);
-  if (applier === undefined || logHash === undefined) {
-    spill.close();
-    return undefined;
-  }
+  if (applier === undefined || logHash === undefined) return undefined;
+  failing.move();
   const { state, machine } = applier;
   machine.versions?.forget();
-  const { disagreement } = state.comparisons.results;
-  if (disagreement !== undefined)
-    warn(
-      `RESULTS DIFFER: by index ${disagreement.index}, this module has given other results than the validators reported`,
-    );
   return {
     end: { index: log.last, hash: logHash },
     configuration: machine.configuration(),

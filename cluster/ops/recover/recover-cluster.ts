@@ -111,7 +111,7 @@ export async function recoverCluster(
     return { ok: false, reason: noStateText(history?.source.file ?? "the sound part of the log", logs[0]?.base ?? 0) };
   } catch (error) {
     if (!(error instanceof MissingApplication)) return { ok: false, reason: because(error) };
-    const reason = `the old log needs the application with SHA-256 ${error.hash}: name each of its versions with --replay-with. See docs/clients/state-machine.md, A new version and Mistakes`;
+    const reason = `the old log needs the application with SHA-256 ${error.hash}: name each of its versions with --replay-with FILE, or replace this one with --replay-with ${error.hash}=FILE. See docs/clients/state-machine.md, A new version and Mistakes`;
     return { ok: false, reason, isUsage: true };
   }
 }
