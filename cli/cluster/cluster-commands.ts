@@ -209,7 +209,8 @@ export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Con
       },
       hash: {
         kind: "boolean",
-        brief: "Hash and compare the states; default for an application: only in JSON, up to 10 MB",
+        brief:
+          "Hash and compare the states; default for an application: of nodes at one index, and in JSON up to 10 MB",
         optional: true,
       },
       output: outputFlag,

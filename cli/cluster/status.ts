@@ -1,11 +1,12 @@
 /** `juno status`: shows the state of all nodes of a folder, from their control sockets. */
 
+import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stateFaults } from "../../cluster/http/readiness.ts";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
+import { contradictions, renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
@@ -24,6 +25,9 @@ export type StatusFlags = {
 
 type Answer = StatusRow & { readonly reason?: string; readonly busy?: true };
 
+/** `spared` is the data folder of an application's node that was not asked for its hash yet. */
+type FirstAnswer = Answer & { readonly spared?: string };
+
 export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const { stdout, stderr, env } = this.process;
   const layout = findCluster(flags.dir);
@@ -31,15 +35,17 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
     fail(this, exitCodes.usage, layout.reason);
     return;
   }
-  const answers = await Promise.all(
-    layout.value.nodes.map(async ({ name, config }): Promise<Answer> => {
+  const first = await Promise.all(
+    layout.value.nodes.map(async ({ name, config }): Promise<FirstAnswer> => {
       const read = readNodeConfig(config, env, {});
       if (!read.ok) return { name, note: "bad config", reason: read.reason };
       const { data, application } = read.value.node;
-      if (application !== undefined && flags.hash === undefined) return askSparingly(name, data, flags);
+      if (application !== undefined && flags.hash === undefined)
+        return { ...(await ask(name, data, flags.timeout, false)), spared: data };
       return ask(name, data, flags.timeout, flags.hash ?? true);
     }),
   );
+  const answers = await Promise.all(first.map((answer) => withHashIfNeeded(answer, first, flags)));
   const down = layout.value.nodes.filter((_, i) => answers[i]?.note === "down").map(({ id }) => id);
   const headline = missingQuorum(
     answers.flatMap(({ status }) => status ?? []),
@@ -55,9 +61,11 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const tolerance = flags.output === "table" ? toleranceLine(known) : undefined;
   if (tolerance !== undefined) stdout.write(`${tolerance}\n`);
   (flags.output === "table" ? stdout : stderr).write(gatewayLines(layout.value.gateway, env));
+  const differences = contradictions(answers);
+  if (flags.output !== "table") for (const line of differences) stderr.write(`${line}\n`);
   if (known.length > 0) {
     const hasFault = known.some((node) => node.left !== undefined || stateFaults(node).length > 0);
-    if (headline !== undefined || hasFault) this.process.exitCode = exitCodes.failed;
+    if (headline !== undefined || hasFault || differences.length > 0) this.process.exitCode = exitCodes.failed;
     return;
   }
   const next = answers.some(({ busy }) => busy)
@@ -79,14 +87,24 @@ function gatewayLines(config: string, env: Context["process"]["env"]): string {
 /** The size that docs/clients/state-machine.md recommends for snapshots. */
 const hashedBytesMax = 10_000_000;
 
-/** Commands wait while an application writes its snapshot. But scripts compare `stateHash`, so they get it if that is cheap. */
-async function askSparingly(name: string, folder: string, { timeout, output }: StatusFlags): Promise<Answer> {
-  const brief = await ask(name, folder, timeout, false);
-  if (brief.status === undefined || output === "table") return brief;
-  if ((brief.status.snapshotBytes ?? 0) <= hashedBytesMax) return ask(name, folder, timeout, true);
+/**
+ * Commands wait while an application writes its snapshot. So a node is asked for its hash only if another one is at the same index, or if
+ * a script may compare it and it is cheap.
+ */
+async function withHashIfNeeded(
+  { spared, ...brief }: FirstAnswer,
+  all: readonly Answer[],
+  { timeout, output }: StatusFlags,
+): Promise<Answer> {
+  if (spared === undefined || brief.status === undefined) return brief;
+  const { appliedIndex, snapshotBytes = 0 } = brief.status;
+  const isComparable = all.filter(({ status }) => status?.appliedIndex === appliedIndex).length > 1;
+  if (isComparable || (output !== "table" && snapshotBytes <= hashedBytesMax))
+    return ask(brief.name, spared, timeout, true);
+  if (output === "table") return brief;
   return {
     ...brief,
-    reason: "stateHash is empty, since commands would wait for a large snapshot; to get it, add --hash",
+    reason: "stateHash is unknown, since commands would wait for a large snapshot; to get it, add --hash",
   };
 }
 
@@ -106,6 +124,8 @@ async function ask(name: string, folder: string, seconds: number, wantsHash: boo
 
 /** A node that does not answer has only its name and the reason, and `busy` if it runs. */
 function plain({ name, status, reason, busy }: Answer): object {
-  if (status !== undefined) return { ...status, name, up: true };
+  // Scripts compare hashes, and any fixed value for a missing one would equal that of another node.
+  if (status !== undefined)
+    return { ...status, stateHash: status.stateHash || `unknown-${randomUUID()}`, name, up: true };
   return { name, up: false, ...(busy === true ? { busy } : {}), reason };
 }

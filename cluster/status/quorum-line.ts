@@ -16,7 +16,7 @@ export function toleranceLine(all: readonly NodeStatus[]): string | undefined {
   return validators === 0 ? undefined : validatorsText(validators);
 }
 
-/** A warning if no quorum runs; undefined if one does, or if no node answered. `down`: ids of nodes that do not run. */
+/** A warning unless a quorum is known to run; undefined also if no node answered. `down`: ids of nodes that do not run. */
 export function missingQuorum(all: readonly NodeStatus[], down: readonly number[]): string | undefined {
   const answers = validatorsIn(all);
   const validators = countOf(answers);
@@ -32,5 +32,12 @@ export function missingQuorum(all: readonly NodeStatus[], down: readonly number[
   for (const id of [...down, ...starting]) running.delete(id);
   const quorum = quorumOf(validators);
   if (running.size >= quorum) return undefined;
-  return `NO QUORUM: ${running.size} of ${validators} validators run, and ${quorum} are needed: no command is answered`;
+  const needed = `of ${validators} validators run, and ${quorum} are needed: no command is answered`;
+  if (starting.length < answers.length) return `NO QUORUM: ${running.size} ${needed}`;
+  // A starting node has no connections yet, so those on other machines may all run.
+  const peers = answers.flatMap(({ peers }) => peers.map(({ id }) => id));
+  const unknown = new Set(peers.filter((id) => !down.includes(id) && !starting.includes(id))).size;
+  if (unknown < quorum) return `NO QUORUM: ${unknown === 0 ? 0 : `at most ${unknown}`} ${needed}`;
+  const names = answers.map(({ name }) => name).join(", ");
+  return `STARTING: ${names} ${answers.length === 1 ? "knows" : "know"} nothing of the other validators yet; they may be answering commands`;
 }

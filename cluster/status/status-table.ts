@@ -302,7 +302,7 @@ function prunings(rows: readonly StatusRow[]): string[] {
 }
 
 /** Nodes with different hashes at the same index, which a ledger must never have. */
-function contradictions(rows: readonly StatusRow[]): string[] {
+export function contradictions(rows: readonly StatusRow[]): string[] {
   const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
   return [
     ...differences("logs", known, (it) => [it.commitIndex, it.logHash]),

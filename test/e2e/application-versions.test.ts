@@ -268,6 +268,6 @@ test.serial("a gateway waits for its checkpoint's version, and scripts get the h
   t.regex(await status(), /"stateHash": ?"\w{64}"/);
   const large = counter(3, "own.snapshot = () => Buffer.from(JSON.stringify([3, count]).padEnd(10_000_001));");
   await juno(t, 0, dir, "application", "upgrade", saved(dir, "3.mjs", large), ...patient);
-  t.regex(await status(), /"stateHash": ?"".*add --hash/s);
+  t.regex(await status(), /"stateHash": ?"unknown-[\w-]+".*add --hash/s);
   t.regex(await status("--hash"), /"stateHash": ?"\w{64}"/);
 });

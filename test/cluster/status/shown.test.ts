@@ -59,3 +59,14 @@ test("a quorum is counted from those that answer and those that they are connect
   t.is(missingQuorum([status(0, [1, 2]), status(1, [0, 2]), starting], [3]), two);
   t.is(missingQuorum([], [0, 1, 2, 3]), undefined);
 });
+
+test("a starting node says nothing about validators on other machines", (t) => {
+  const starting = (id) => ({
+    ...sampleStatus({ id, name: `node${id}` }),
+    starting: { applied: 5, total: 10 },
+    peers: [0, 1, 2, 3].filter((peer) => peer !== id).map((peer) => ({ id: peer, connected: false })),
+  });
+  t.regex(missingQuorum([starting(3)], []), /^STARTING: node3 knows nothing of the other validators/);
+  t.regex(missingQuorum([starting(3)], [2]), /^NO QUORUM: at most 2 of 4/);
+  t.regex(missingQuorum([starting(2), starting(3)], [0, 1]), /^NO QUORUM: 0 of 4/);
+});
