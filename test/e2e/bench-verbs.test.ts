@@ -270,6 +270,16 @@ test.serial("scaling", async (t) => {
   );
   t.true(rowsOf(rows, "estimated ceiling").every(({ value }) => value > 0));
   for (const [nodes, bytes] of valuesOf(rows, "leader's bytes per command")) t.is(bytes > 64, nodes === 2);
+  const predicted = rowsOf(rows, "predicted throughput, one site").filter(
+    ({ series }) => series === "16 cores, 25 Gbit/s",
+  );
+  const ceilings = rowsOf(rows, "estimated ceiling").filter(({ series }) => series.includes("client batching"));
+  t.is(predicted.length, 2);
+  t.deepEqual(
+    predicted.map(({ x, value }) => [x, value]),
+    ceilings.map(({ x, value }) => [x, value]),
+  );
+  t.is(rowsOf(rows, "bytes out of the leader for a command").length, 2);
 });
 
 test.serial("hopper", async (t) => {
