@@ -227,6 +227,7 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
   }).map((route) => unlessForked(unlessOff(route, files.value.genesis), replica.value.progress));
   const serving: ServerOptions = {
     ...placeOf(config),
+    cluster: Buffer.from(commands.cluster).toString("hex"),
     identify: async (headers) => deals.identify(headers) ?? identify(callers, files.value.token, headers),
     onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
     routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],

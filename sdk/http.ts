@@ -6,6 +6,8 @@ export type Gateway = {
   readonly request: (path: string, options?: RequestOptions) => Promise<Response>;
   /** The same for an answer in JSON; `T` is its type by docs/clients/http.md. */
   readonly json: <T>(path: string, options?: RequestOptions) => Promise<T>;
+  /** The cluster's id in the last answer that had one. Gateways before version 0.7 send none. */
+  readonly cluster?: () => string | undefined;
   /** To be called with each result or entry that did not come from `json` (seen-index.ts). */
   readonly onAnswer?: (answer: unknown) => void;
 };
@@ -24,6 +26,7 @@ export type Token = string | (() => string | Promise<string>);
 /** Throws if `url` is not a URL. */
 export function openGateway(url: string, token: Token | undefined): Gateway {
   const base = new URL(url).href.replace(/\/+$/, "");
+  let cluster: string | undefined;
   const request: Gateway["request"] = async (path, { method = "GET", headers = {}, body, signal } = {}) => {
     // Before the wait for the token, during which the caller may change the body.
     const content = body === undefined ? {} : { body: JSON.stringify(body) };
@@ -41,11 +44,13 @@ export function openGateway(url: string, token: Token | undefined): Gateway {
     const response = await fetch(base + path, init).catch(async (error: unknown) => {
       throw (await refusalOfPage(base, signal)) ?? error;
     });
+    cluster = response.headers.get("Juno-Cluster") ?? cluster;
     if (response.ok) return response;
     throw await errorOf(response);
   };
   return {
     request,
+    cluster: () => cluster,
     json: async <T>(path: string, options?: RequestOptions) => (await (await request(path, options)).json()) as T,
   };
 }

@@ -28,6 +28,8 @@ export type GatewayServer = HttpServer & {
 export type ServerOptions = {
   readonly address: HttpAddress;
   readonly guards: Guards;
+  /** The cluster's id in hex, by which the SDK notices a recovery. */
+  readonly cluster?: string;
   readonly identify: (headers: HttpRequest["headers"]) => Promise<Caller | NoCaller>;
   readonly idleMs: number;
   readonly routes: readonly ServedRoute[];
@@ -85,7 +87,12 @@ export async function serve(first: ServerOptions): Promise<GatewayServer> {
     onIndexes = (late) => void (late.index !== undefined && onAccess({ ...access, ...late, late: true }));
     if (method === "GET" && headers.accept === serverSentType) answer = forEventSource(answer);
     const until = isWhole(answer.content) ? undefined : visit.caller && endOf(visit.caller);
-    return { ...answer, headers: { ...corsHeaders(guards, headers), ...answer.headers }, ...(until && { until }) };
+    const named = visit.caller && options.cluster !== undefined && { "Juno-Cluster": options.cluster };
+    return {
+      ...answer,
+      headers: { ...corsHeaders(guards, headers), ...named, ...answer.headers },
+      ...(until && { until }),
+    };
   };
   const limits = { connectionsMax, headerBytesMax, requestMs, idleMs, drainMs: gatewayDrainMs };
   const server = await listenHttp({ ...options, limits, answer: respond });
