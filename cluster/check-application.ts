@@ -10,31 +10,34 @@ import { loadApplication } from "../config/files/application-file.ts";
 import { type ApplicationResult, type CreateApplication, startApplication } from "../state-machine/application.ts";
 import type { Checked } from "../wire/types.ts";
 import { type Call, flawInOtherSurroundings } from "./check-surroundings.ts";
+import { watchClockAndRandomness, watchLocale } from "./replica/watch-globals.ts";
 
 type Payload = string | Uint8Array;
-type Run = { place: string; impure?: string; readonly calls: Call[] };
+type Run = { place: string; impure?: string; readonly calls: Call[]; readonly snapshot: Uint8Array | undefined };
 
 const firstTime = Date.UTC(2030, 0, 1);
 
 /**
  * Runs the commands twice: straight through, and with a restart from a snapshot after each. Both runs answer all `questions` after each
  * command. Returns the commands' results, or names the first difference. Commands are from client 0, one second apart, from index 1 on.
- * Further runs, in processes of their own, have other time zones and locales.
+ * Further runs, in processes of their own, have other time zones and locales. With `snapshot`, such as an earlier version's, all runs begin
+ * with that state.
  */
 export async function checkApplication(
   file: string,
   commands: readonly Payload[],
   questions: readonly Payload[] = [],
+  { snapshot }: { readonly snapshot?: Uint8Array } = {},
 ): Promise<Checked<readonly ApplicationResult[]>> {
   const payloads = structuredClone([commands, questions] as const);
+  const run: Run = { place: "create", calls: [], snapshot: snapshot && new Uint8Array(snapshot) };
   // Two copies of the module, as on two nodes: they share no variables, and each runs its own top level.
   const [one, other] = [await loadApplication(file), await loadApplication(file)];
   if (!one.ok) return one;
   if (!other.ok) return other;
-  const run: Run = { place: "create", calls: [] };
   try {
     const value = runTwice(run, [one.value.create, other.value.create], ...payloads);
-    const reason = run.impure ?? flawInOtherSurroundings(one.value.bytes, run.calls);
+    const reason = run.impure ?? flawInOtherSurroundings(one.value.bytes, run.snapshot, run.calls);
     return reason === undefined ? { ok: true, value } : { ok: false, reason };
   } catch (error) {
     return { ok: false, reason: run.impure ?? `${run.place}: ${error instanceof Error ? error.message : error}` };
@@ -47,9 +50,14 @@ function runTwice(
   commands: readonly Payload[],
   questions: readonly Payload[],
 ): ApplicationResult[] {
-  using _watching = watchGlobals(run);
-  const straight = startApplication(create);
-  let restarted = startApplication(createOther);
+  using _clock = watchClockAndRandomness((name) => {
+    run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
+  });
+  using _locale = watchLocale((name) => {
+    run.impure ??= `${run.place}: calls ${name}, which depends on the locale; compare with < instead`;
+  });
+  const straight = startApplication(create, run.snapshot);
+  let restarted = startApplication(createOther, run.snapshot);
   const first = straight.snapshot();
   requireSame(first, restarted.snapshot(), "the first snapshots of two runs differ");
   return commands.map((command, i) => {
@@ -65,7 +73,11 @@ function runTwice(
     const after = straight.snapshot();
     if (!result.ok) requireSame(before, after, "it is refused, but changes the state");
     requireSame(after, restarted.snapshot(), `the snapshots of two runs differ; ${advice}`);
-    requireSame(first, startApplication(createOther).snapshot(), "it changes a variable outside of create");
+    requireSame(
+      first,
+      startApplication(createOther, run.snapshot).snapshot(),
+      "it changes a variable outside of create",
+    );
     requireSame(after, restarted.snapshot(), "its state is in a variable outside of create");
     restarted = startApplication(createOther, after);
     requireSame(after, restarted.snapshot(), "create does not restore the snapshot after it");
@@ -96,37 +108,4 @@ function bytesOf(payload: Payload): Uint8Array {
 
 function named(kind: string, payload: Payload, position: number): string {
   return `${kind} ${position + 1}${typeof payload === "string" ? ` (${JSON.stringify(payload.slice(0, 60))})` : ""}`;
-}
-
-/** Two runs may read the same millisecond, or take the same side of a coin, so the calls themselves count. No other code runs meanwhile. */
-function watchGlobals(run: Run): Disposable {
-  const restoring = new DisposableStack();
-  const watch = <Key extends string>(
-    owner: Record<NoInfer<Key>, object>,
-    key: Key,
-    name: string,
-    hasLocale = false,
-  ): void => {
-    const original = owner[key];
-    const record = (args: readonly unknown[]): readonly unknown[] => {
-      if (args.length === 0)
-        run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
-      if (hasLocale && args[1] === undefined)
-        run.impure ??= `${run.place}: calls ${name}, which depends on the locale; compare with < instead`;
-      return args;
-    };
-    if (typeof original !== "function") throw new Error(`assert: ${name} is a function`);
-    owner[key] = new Proxy(original, {
-      apply: (target, self, args) => Reflect.apply(target, self, record(args)),
-      construct: (target, args, made) => Reflect.construct(target, record(args), made),
-    });
-    restoring.defer(() => void Object.assign(owner, { [key]: original }));
-  };
-  watch(Math, "random", "Math.random()");
-  watch(performance, "now", "performance.now()");
-  watch(Date, "now", "Date.now()");
-  watch(globalThis, "Date", "new Date()");
-  // Most texts have the same order in all locales.
-  watch(String.prototype, "localeCompare", "localeCompare()", true);
-  return restoring;
 }

@@ -15,14 +15,15 @@ const others = [
   ["locale", "LC_ALL", "da_DK.UTF-8"],
 ] as const;
 
-/** Writes a hash of the result and the state after each call. It uses descriptor 3, since the module may print. */
+/** Writes a hash of the result and the state after `create` and each call. It uses descriptor 3, since the module may print. */
 const program = `
   import { createHash } from "node:crypto";
   import { writeSync } from "node:fs";
   import { buffer } from "node:stream/consumers";
   import { deserialize } from "node:v8";
-  const { source, calls } = deserialize(await buffer(process.stdin));
-  const application = (await import("data:text/javascript;base64," + Buffer.from(source).toString("base64"))).create();
+  const { source, snapshot, calls } = deserialize(await buffer(process.stdin));
+  const application = (await import("data:text/javascript;base64," + Buffer.from(source).toString("base64"))).create(snapshot && new Uint8Array(snapshot));
+  writeSync(3, createHash("sha256").update(application.snapshot()).digest("hex") + "\\n");
   for (const { bytes, context } of calls) {
     const { ok, text } = application[context ? "apply" : "query"](new Uint8Array(bytes), context);
     writeSync(3, createHash("sha256").update(ok + text).update(application.snapshot()).digest("hex") + "\\n");
@@ -30,14 +31,19 @@ const program = `
   process.exit();`;
 
 /** Names the first call whose result or state depends on them; undefined if none does. */
-export function flawInOtherSurroundings(source: Uint8Array, calls: readonly Call[]): string | undefined {
-  const input = serialize({ source, calls });
+export function flawInOtherSurroundings(
+  source: Uint8Array,
+  snapshot: Uint8Array | undefined,
+  calls: readonly Call[],
+): string | undefined {
+  const input = serialize({ source, snapshot, calls });
+  const steps = [{ place: "create" }, ...calls];
   const expected = hashesWith(usual, input);
-  const failed = calls[expected.length];
+  const failed = steps[expected.length];
   if (failed !== undefined) return `${failed.place}: fails in a process with TZ=${usual.TZ} and LC_ALL=${usual.LC_ALL}`;
   for (const [what, name, value] of others) {
     const hashes = hashesWith({ ...usual, [name]: value }, input);
-    const call = calls.find((_, i) => hashes[i] !== expected[i]);
+    const call = steps.find((_, i) => hashes[i] !== expected[i]);
     if (call !== undefined)
       return `${call.place}: depends on the ${what}, since its result or state differs with ${name}=${value}`;
   }

@@ -3,6 +3,8 @@
  *
  *   "juno/application"              the version in force
  *   "juno/application HASH NONCE"   the node that is asked tries this version on its state, once for each nonce
+ *
+ * If the nonce ends with `stepsWanted`, " FROM:TO" follows "passed" for each step. Nodes of Juno 0.6 add nothing.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Change, decodeChange } from "./change.ts";
@@ -20,6 +22,22 @@ export const trialAnswers = {
   loading: "loading",
   forbidden: "forbidden",
 } as const;
+
+export const stepsWanted = "-steps";
+
+/** Hashes of the snapshot that a migration has read, and of those that it has written. */
+export type TriedStep = { readonly from: string; readonly to: string };
+
+export function passedAnswer(steps: readonly TriedStep[]): string {
+  return [trialAnswers.passed, ...steps.map(({ from, to }) => `${from}:${to}`)].join(" ");
+}
+
+/** Undefined unless the trial has passed. The step from the present state comes first. */
+export function stepsIn(answer: string): readonly TriedStep[] | undefined {
+  const [word, ...steps] = answer.split(" ");
+  if (word !== trialAnswers.passed) return undefined;
+  return steps.map((step) => step.split(":")).map(([from = "", to = ""]) => ({ from, to }));
+}
 
 export function versionOf({ steps }: Change): string | undefined {
   for (const { step } of steps) if (step?.$case === "application") return bytesToHex(step.value);

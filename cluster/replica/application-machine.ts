@@ -7,6 +7,7 @@
  * While another version than that of the genesis is in force, four zero bytes and its SHA-256 come first.
  */
 
+import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { FrozenState } from "../../hopper/run/tables/freeze.ts";
@@ -25,10 +26,13 @@ import { failed, type Outcome } from "../../state-machine/outcome.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { decodeQuestion } from "../../state-machine/query.ts";
 import { createStateMachine, type StateMachine, type StateMachineOptions } from "../../state-machine/state-machine.ts";
+import type { TriedStep } from "../../wire/application-version.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { type Checked, sameBytes, textOfBytes } from "../../wire/types.ts";
 import { stuckMs } from "../http/limits.ts";
+import type { HungQueries } from "./hung-queries.ts";
 import { isLimitDue, type Sampling, TimedOut, withTimeLimit } from "./time-limit.ts";
+import { watchClockAndRandomness } from "./watch-globals.ts";
 
 /** Versions are named by their SHA-256 in hex. */
 export type HostedApplication = {
@@ -39,6 +43,8 @@ export type HostedApplication = {
   readonly warn: (text: string) => void;
   /** Default: as long as a thread may take before it counts as stuck. */
   readonly queryMsMax?: number;
+  /** Absent in a replay, which no client can ask again. */
+  readonly hung?: HungQueries | undefined;
 };
 
 export type Versions = {
@@ -47,9 +53,9 @@ export type Versions = {
   readonly commandMs: () => number;
   /** The size of the last snapshot; 0 before the first. */
   readonly snapshotBytes: () => number;
-  /** Why this version cannot continue from the present state; undefined if it can. Changes nothing. */
-  readonly flawOf: (hash: string) => string | undefined;
-  /** Returns false, and changes nothing, if the version has such a flaw. */
+  /** Tries the step to this version, and says why nodes could not all take it alike. Changes nothing. */
+  readonly trial: (hash: string) => Checked<readonly TriedStep[]>;
+  /** Returns false, and changes nothing, if the version cannot continue from the present state. */
   readonly change: (hash: string, index: number) => boolean;
   /** From now on snapshots name no version: a successor's genesis does. */
   readonly forget: () => void;
@@ -131,10 +137,7 @@ function versionsOf(own: Running): Versions {
     inForce: () => own.version,
     commandMs: () => own.module.commandMs,
     snapshotBytes: () => own.base?.length ?? 0,
-    flawOf: (hash) => {
-      const next = continueWith(own, hash);
-      return next.ok ? undefined : next.reason;
-    },
+    trial: (hash) => trial(own, own.moduleOf(hash)),
     change: (hash, index) => {
       const next = continueWith(own, hash);
       if (next.ok)
@@ -157,6 +160,34 @@ function continueWith(
   try {
     const base = startApplication(module.create, own.application.snapshot()).snapshot();
     return { ok: true, value: { version, module, base, application: startApplication(module.create, base) } };
+  } catch (error) {
+    return { ok: false, reason: described(error).toWellFormed() };
+  }
+}
+
+/** Busy nodes try different states, so they also try the empty one, which they all share. */
+function trial(own: Running, module: ApplicationModule): Checked<readonly TriedStep[]> {
+  const present = tryStep(module, own.application.snapshot);
+  if (!present.ok) return present;
+  const empty = tryStep(module, () => startApplication(own.module.create).snapshot());
+  // A migration may rely on data that the present state has.
+  return { ok: true, value: empty.ok ? [present.value, empty.value] : [present.value] };
+}
+
+function tryStep({ create }: ApplicationModule, snapshot: () => Uint8Array): Checked<TriedStep> {
+  try {
+    const before = snapshot();
+    let impure: string | undefined;
+    using _watching = watchClockAndRandomness((name) => {
+      impure ??= name;
+    });
+    const migrated = startApplication(create, before).snapshot();
+    const isRepeatable = sameBytes(migrated, startApplication(create, before).snapshot());
+    const restored = startApplication(create, migrated).snapshot();
+    if (impure !== undefined) return { ok: false, reason: `it calls ${impure}, which differs between nodes` };
+    if (!isRepeatable) return { ok: false, reason: "two runs of its migration give different snapshots" };
+    const from = createHash("sha256").update(before).digest("hex");
+    return { ok: true, value: { from, to: createHash("sha256").update(migrated).update(restored).digest("hex") } };
   } catch (error) {
     return { ok: false, reason: described(error).toWellFormed() };
   }
@@ -194,13 +225,15 @@ function rollBack(own: Running, where: string): void {
 }
 
 function answer(own: Running, question: Uint8Array): Outcome {
-  const { endless, queryMsMax = stuckMs } = own;
+  const { endless, hung, version, queryMsMax = stuckMs } = own;
+  if (hung?.has(version, question)) return failed("Error: the application hung in this query before its last restart");
   const tooLong = `the application did not answer this query within ${queryMsMax / 1000} s`;
   for (const [known, until] of endless) if (until < performance.now()) endless.delete(known);
   if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLong}`);
   try {
     const run = (): ApplicationResult => own.application.query(question);
-    return { ...(isLimitDue(own.sampling, performance.now()) ? withTimeLimit(queryMsMax, run) : run()), diff: [] };
+    const limited = isLimitDue(own.sampling, performance.now()) ? () => withTimeLimit(queryMsMax, run) : run;
+    return { ...(hung === undefined ? limited() : hung.watch(version, question, limited)), diff: [] };
   } catch (error) {
     if (!(error instanceof TimedOut)) return refusal(own, "in a query", error);
     // Its client may retry for longer than the question is refused, or ask a similar one.

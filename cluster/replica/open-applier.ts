@@ -20,6 +20,7 @@ import { versionAt } from "../../wire/application-version.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { openHungQueries } from "./hung-queries.ts";
 import { type KnownLog, type StateFolder, segmentsOf } from "./known-log.ts";
 import { createNodeStateMachine, type NodeStateMachine } from "./node-state-machine.ts";
 import { type CertifiedState, openState } from "./open-state.ts";
@@ -30,6 +31,8 @@ export type ApplierOptions = {
   readonly folders: readonly StateFolder[];
   /** No later state is used. Without it, a state from a snapshot transfer may be ahead of the log. */
   readonly upTo?: LogIndex;
+  /** The folder of a node or gateway, where it notes an application's queries that never return. */
+  readonly dataFolder?: string;
   readonly config: Omit<Config, "restored">;
   readonly spill: Io["spill"];
   readonly ioOf: (machine: NodeStateMachine) => Omit<Io, "spill">;
@@ -103,23 +106,27 @@ function startFrom(file: string, options: ApplierOptions, onlyIfRepaired: boolea
 }
 
 function startApplier(
-  { log, config, spill, ioOf, warn }: ApplierOptions,
+  { log, dataFolder, config, spill, ioOf, warn }: ApplierOptions,
   from: OpenApplier["from"],
   restored: ReadSnapshot | undefined,
 ): OpenApplier {
   const { configuration } = inForceAt((from ?? log).configurations, (from?.point.index ?? 0) + 1);
   const first = log.genesis.application && bytesToHex(log.genesis.application);
+  const hung =
+    first === undefined || dataFolder === undefined
+      ? undefined
+      : openHungQueries(join(dataFolder, "hung-queries"), warn);
   const machine = createNodeStateMachine(
     clusterIdOf(sha256, log.genesis),
     configuration,
     restored?.machine,
-    first === undefined ? undefined : { first, moduleOf: (hash) => moduleOf(first, hash), warn },
+    first === undefined ? undefined : { first, moduleOf: (hash) => moduleOf(first, hash), warn, hung },
   );
   const state = start(restored === undefined ? config : { ...config, restored }, { ...ioOf(machine), spill });
   return { state, machine, from };
 }
 
-type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf">> & {
+type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf" | "dataFolder">> & {
   readonly onProgress?: ((applied: number, total: number) => void) | undefined;
   /** Results that differ from the validators' reports only cause a warning. */
   readonly mayDiffer?: boolean;

@@ -3,7 +3,14 @@ import type { StateMachine } from "../../actors/applier.ts";
 import { isLoaded, loadVersion } from "../../config/files/application-file.ts";
 import { readVersion, untilLoaded, type VersionLoader } from "../../config/files/application-versions.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
-import { trialAnswers, trialQuestion, versionAt, versionQuestion } from "../../wire/application-version.ts";
+import {
+  passedAnswer,
+  stepsWanted,
+  trialAnswers,
+  trialQuestion,
+  versionAt,
+  versionQuestion,
+} from "../../wire/application-version.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import type { Segment } from "../../wire/entries.ts";
 import { textOfBytes } from "../../wire/types.ts";
@@ -73,8 +80,11 @@ function answerAboutVersions(host: Host, question: string, client: number): stri
     void loadVersion(file);
     return trialAnswers.loading;
   }
-  const flaw = host.versions.flawOf(hash);
-  host.lastTrial = { question, answer: flaw === undefined ? trialAnswers.passed : trialAnswers.failed + flaw };
+  const tried = host.versions.trial(hash);
+  const answer = tried.ok
+    ? passedAnswer(question.endsWith(stepsWanted) ? tried.value : [])
+    : trialAnswers.failed + tried.reason;
+  host.lastTrial = { question, answer };
   return host.lastTrial.answer;
 }
 

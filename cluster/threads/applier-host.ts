@@ -238,6 +238,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
       openApplier({
         log: logIn(db, setup.storeFile, trust),
         folders: [{ path: setup.dataFolder }],
+        dataFolder: setup.dataFolder,
         config: { checkpointEvery: setup.checkpointEntries },
         spill,
         ioOf: (machine) => ioOf(own, machine),

@@ -140,7 +140,14 @@ export function openReplicaState(options: Options): ReplicaState {
     },
   });
   const config = { checkpointEvery: checkpointEntries };
-  const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
+  const { state, machine } = openWithResults(options, {
+    folders: [{ path: folder }],
+    dataFolder: folder,
+    config,
+    spill,
+    ioOf,
+    warn,
+  });
   const past = createPastRows(state.appliedIndex);
   if (state.tree !== undefined) options.results.addTree(state.tree, true);
   opened.move();

@@ -257,3 +257,22 @@ test("founders bind their cluster to the module", async (t) => {
   for (const name of ["north", "gateway"])
     t.is((await runJunoHere(["config", "check", join(dir, name, "config.toml")])).code, 0);
 });
+
+/** Its migration adds a byte to the counter's snapshot. */
+const migrating = (byte) => `export function create(old = [0, 0]) {
+  const state = old.length === 1 ? [old[0], ${byte}] : old;
+  const apply = () => ({ ok: true, text: String(state[0]) });
+  return { apply, query: apply, snapshot: () => Uint8Array.from(state) };
+}`;
+
+test("the check can begin with another version's state", async (t) => {
+  const snapshot = Uint8Array.of(7);
+  t.is(must(await checkApplication(fileWith(t, migrating("1")), ["a"], [], { snapshot }))[0].text, "7");
+  for (const [byte, expected] of [
+    ["Date.now() && 1", /^create: calls Date.now\(\)/],
+    ["crypto.randomUUID().length", /^create: calls crypto.randomUUID\(\)/],
+    ["new Date(0).getHours()", /^create: depends on the time zone/],
+    ...("Temporal" in globalThis ? [["Temporal.Now.plainDateISO('UTC').day", /^create: calls Temporal.Now/]] : []),
+  ])
+    t.regex(reasonOf(await checkApplication(fileWith(t, migrating(byte)), [], [], { snapshot })), expected);
+});

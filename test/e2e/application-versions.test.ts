@@ -61,7 +61,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   t.timeout(600_000);
   const dir = await initWith(4, counter(1));
   const killing =
-    'if (from === 1 && process.env.DOOMED && (globalThis.calls = (globalThis.calls ?? 0) + 1) === 2) process.kill(process.pid, "SIGKILL");';
+    'if (from === 1 && process.env.DOOMED && (globalThis.calls = (globalThis.calls ?? 0) + 1) === 5) process.kill(process.pid, "SIGKILL");';
   const files = [
     join(dir, "store.mjs"),
     saved(dir, "2.mjs", counter(2, killing)),
@@ -76,7 +76,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   const settings = { ...mostlyIdle, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "2000", JUNO_LOG_KEEP_ENTRIES: "50" };
   const away = moveAway(dir, "node3");
   const application = join(away, "application.mjs");
-  // The first call is its trial, and the second is the change.
+  // Four calls belong to its trial, and the fifth is the change.
   const doomed = cluster.start(0, { ...settings, DOOMED: "1" });
   for (const node of [1, 2]) cluster.start(node, settings);
   cluster.start(3, { ...settings, JUNO_NODE_APPLICATION: application });

@@ -3,7 +3,13 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { commandLine } from "../../../config/juno-command.ts";
-import { trialAnswers, versionQuestion } from "../../../wire/application-version.ts";
+import {
+  stepsIn,
+  stepsWanted,
+  type TriedStep,
+  trialAnswers,
+  versionQuestion,
+} from "../../../wire/application-version.ts";
 import type { Checked } from "../../../wire/types.ts";
 import { type Context, fail } from "../../context.ts";
 import { exitCodes } from "../../exit-codes.ts";
@@ -16,6 +22,11 @@ const loadingMs = 100;
 const tooOld = "cannot upgrade an application: install Juno 0.6 or later there";
 const unchecked =
   "Gateways on other machines need the file too. After this change, gateways of Juno 0.5 stop, and its clients get no receipts and follow no change of the members.\n";
+
+const uncompared =
+  "Not all nodes have shown their result for the same state. For a full comparison, pause commands, and run Juno 0.7 or later on all nodes.\n";
+
+type Passed = { readonly name: string; readonly steps: readonly TriedStep[] };
 
 function limitOf(seconds: number): { readonly signal?: AbortSignal } {
   return seconds > 0 ? { signal: AbortSignal.timeout(Math.ceil(seconds * 1000)) } : {};
@@ -38,10 +49,14 @@ export async function versionInForce(opened: Opened, atLeast: number, seconds: n
 export async function passesTrial(context: Context, flags: Flags, opened: Opened, hash: string): Promise<boolean> {
   const { validators, standbys, joining } = opened.survey.inForce.configuration;
   let hasRisk = false;
+  const passed: Passed[] = [];
   for (const { id, name } of [...standbys, ...validators]) {
     const isUp = opened.survey.nodes.get(id)?.reached === true;
     const answer = isUp ? await askForTrial(opened, id, hash, flags.timeout) : undefined;
-    const risk = isUp ? riskOf(answer, flags.timeout) : "does not answer: start or restart it";
+    const steps = stepsIn(answer ?? "");
+    const failure = isUp ? riskOf(answer, flags.timeout) : "does not answer: start or restart it";
+    const risk = steps === undefined ? failure : differenceFrom(passed, steps);
+    if (steps !== undefined) passed.push({ name, steps });
     context.process.stderr.write(`${visible(`${name} ${risk ?? "has the file, and can continue with it"}`)}\n`);
     hasRisk ||= risk !== undefined;
     // A `create` that never returns must not hang a second node.
@@ -52,15 +67,24 @@ export async function passesTrial(context: Context, flags: Flags, opened: Opened
       );
     break;
   }
+  const states = new Set(passed.map(({ steps }) => steps[0]?.from));
+  if (!hasRisk && passed.length > 1 && (states.size > 1 || states.has(undefined)))
+    context.process.stderr.write(uncompared);
   if (hasRisk && !flags.force)
     fail(context, exitCodes.usage, "Nothing has changed. To make this change anyway, add --force");
   else context.process.stderr.write(unchecked);
   return !hasRisk || flags.force;
 }
 
+function differenceFrom(passed: readonly Passed[], own: readonly TriedStep[]): string | undefined {
+  const isContradicted = (step: TriedStep): boolean => own.some(({ from, to }) => from === step.from && to !== step.to);
+  const other = passed.find(({ steps }) => steps.some(isContradicted));
+  return other && `turns the same state into other bytes than ${other.name}: the migration depends on the machine`;
+}
+
 async function askForTrial(opened: Opened, node: number, hash: string, seconds: number): Promise<string | undefined> {
   await using client = await opened.connectReader(node);
-  const question = `${versionQuestion} ${hash} ${randomUUID()}`;
+  const question = `${versionQuestion} ${hash} ${randomUUID()}${stepsWanted}`;
   const limit = limitOf(seconds);
   for (; ; await sleep(loadingMs)) {
     const answer = await client.query(question, limit).catch(() => undefined);
@@ -69,10 +93,8 @@ async function askForTrial(opened: Opened, node: number, hash: string, seconds: 
   }
 }
 
-function riskOf(answer: string | undefined, seconds: number): string | undefined {
+function riskOf(answer: string | undefined, seconds: number): string {
   switch (answer) {
-    case trialAnswers.passed:
-      return undefined;
     case undefined:
       return `did not finish its trial within ${seconds} s: raise --timeout, or restart it if create never returns`;
     case trialAnswers.missing:

@@ -1,0 +1,44 @@
+/**
+ * Notices calls that make an application differ between nodes. Two runs may read the same millisecond, or take the same side of a coin,
+ * so the calls themselves count. No other code may run until the watch is disposed.
+ */
+
+type OnCall = (name: string) => void;
+
+const temporalClocks = ["instant", "plainDateISO", "plainDateTimeISO", "plainTimeISO", "zonedDateTimeISO"];
+
+export function watchClockAndRandomness(onCall: OnCall): Disposable {
+  const restoring = new DisposableStack();
+  const watch = (owner: object, key: string, name: string): void =>
+    void restoring.use(spy(owner, key, () => onCall(name)));
+  watch(Math, "random", "Math.random()");
+  watch(crypto, "randomUUID", "crypto.randomUUID()");
+  watch(crypto, "getRandomValues", "crypto.getRandomValues()");
+  watch(performance, "now", "performance.now()");
+  watch(Date, "now", "Date.now()");
+  restoring.use(spy(globalThis, "Date", (args) => args.length === 0 && onCall("new Date()")));
+  // Node.js 24 lacks it.
+  const now: object | undefined = Reflect.get(globalThis, "Temporal")?.Now;
+  if (now !== undefined) for (const key of temporalClocks) watch(now, key, `Temporal.Now.${key}()`);
+  return restoring;
+}
+
+/** Comparing runs would miss this, since most texts have the same order in all locales. */
+export function watchLocale(onCall: OnCall): Disposable {
+  return spy(String.prototype, "localeCompare", (args) => args[1] === undefined && onCall("localeCompare()"));
+}
+
+function spy(owner: object, key: string, onCall: (args: readonly unknown[]) => unknown): Disposable {
+  const original: unknown = Reflect.get(owner, key);
+  if (typeof original !== "function") throw new Error(`assert: ${key} is a function`);
+  const record = (args: readonly unknown[]): readonly unknown[] => {
+    onCall(args);
+    return args;
+  };
+  const proxy = new Proxy(original, {
+    apply: (target, self, args) => Reflect.apply(target, self, record(args)),
+    construct: (target, args, made) => Reflect.construct(target, record(args), made),
+  });
+  Object.assign(owner, { [key]: proxy });
+  return { [Symbol.dispose]: () => void Object.assign(owner, { [key]: original }) };
+}
