@@ -44,7 +44,7 @@ const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [12, 25, 43, 63, 92, 124];
+const lossyChangingSeeds = [12, 25, 43, 63, 92, 112, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -66,8 +66,8 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
-    ...[2, 52].map((seed) => ({ seed, options: formerOnly })),
-    { seed: 10, options: manyElections },
+    ...[2, 15, 52].map((seed) => ({ seed, options: formerOnly })),
+    ...[10, 14].map((seed) => ({ seed, options: manyElections })),
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
