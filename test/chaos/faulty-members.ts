@@ -1,6 +1,6 @@
 /**
  * One faulty member in a cluster of four real processes: `node test/chaos/faulty-members.ts [NAME...]`. An honest client
- * must keep half of its rate, honest nodes stay below 400 MB, and a faulty leader is replaced within 10 s. Rates are by the
+ * must keep half of its rate, honest nodes stay below `megabytesMax`, and a faulty leader is replaced within 10 s. Rates are by the
  * clock, so this needs a quiet machine.
  */
 import { writeFileSync } from "node:fs";
@@ -13,7 +13,8 @@ import { commandOf, type Fault, faults } from "./member-faults.ts";
 
 const spanMs = 5000;
 const reignMsMax = 10_000;
-const megabytesMax = 400;
+/** In a checkout, each further thread of `spread` has its own type stripper and code. */
+const megabytesMax = layoutOfRun === "spread" ? 700 : 400;
 const nodes = [0, 1, 2, 3];
 
 /** Commands a second, with four under way at a time. */
