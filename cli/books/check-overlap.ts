@@ -2,12 +2,15 @@
  * Stops the import of a bank's export if a row equals a line of the book, but is not shown to be that payment.
  *
  * Rule  a row is in the book if it has the same identifier, if the file has all imported lines of its day, or if the book has the whole file
+ * Rule  it is also in the book if an earlier import has posted it and its neighbours in the same order
  * Rule  a derived reference is no identifier: two statements of a card can each have an equal fare of one day
  */
 import type { FileJob } from "./file-job.ts";
 import {
+  amountOf,
   type BankMatch,
   type BookLine,
+  beyondChance,
   countAmounts,
   hasSameReference,
   isRepeatedFile,
@@ -39,12 +42,20 @@ export function checkOverlap({ checked, mistakes }: FileJob, match: BankMatch, p
   );
   const doubts = findDoubts(checked, match, pairs);
   const remedy = remedyFor(match, pairs, doubts, prefix);
-  for (const [{ row, posting }, reason] of doubts)
+  const keyOf = (row: CheckedPosting): string => `${row.day} ${amountOf(row)}`;
+  const equalRows = Map.groupBy(doubts.size > 0 ? match.rows : [], keyOf);
+  for (const [{ row, posting }, reason] of doubts) {
+    // An equal row that stayed in the file would take the place of the deleted one.
+    const others =
+      equalRows.get(keyOf(row))?.length === 1
+        ? ""
+        : " and all others with its day and amount, and enter those that the book lacks with juno books post --allow-similar after the import";
     addMistake(mistakes, {
       line: row.line,
       column: checked.referenceColumn,
-      text: `the book has this amount on this day as ${quoted(posting.ref)}, but ${reason}. If it is the same payment, delete the row. If it is another one, ${remedy}`,
+      text: `the book has this amount on this day as ${quoted(posting.ref)}, but ${reason}. If it is the same payment, delete the row${others}. If it is another one, ${remedy}`,
     });
+  }
 }
 
 function isPaired(line: BookLine): line is BookLine & { row: CheckedPosting } {
@@ -58,11 +69,13 @@ function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair
   const hasSameText = ({ isSameReference, row, posting }: Pair): boolean =>
     isSameReference || (row.memo !== "" && row.memo === posting.memo);
   const isRepeat = isRepeatedFile(checked, match);
-  const overlapsInPart = countAmounts(pairs.filter((pair) => hasSameText(pair) && !lackingByDay.has(pair.row.day))) > 1;
+  const inRuns = new Set(findRuns(checked, match).flatMap((run) => run.map(({ row }) => row)));
+  const onWholeDays = pairs.filter((pair) => hasSameText(pair) && !lackingByDay.has(pair.row.day));
+  const overlapsInPart = inRuns.size > 0 || countAmounts(onWholeDays) > 1;
   const hasOneAmount = countAmounts(pairs) === 1;
   const whyDoubtful = (pair: Pair): string | undefined => {
     const { row, posting } = pair;
-    if (pair.isSameReference && (checked.hasIdentifiers || isRepeat)) return undefined;
+    if (pair.isSameReference && (checked.hasIdentifiers || isRepeat || inRuns.has(row))) return undefined;
     if (pair.isContested) return "the import cannot tell whether that is the identifier of another payment";
     const needsOtherDays = pair.isImported && !(overlapsInPart && hasSameText(pair));
     const missed = lackingByDay.get(row.day)?.[0] ?? (needsOtherDays ? lacking[0] : undefined);
@@ -80,6 +93,29 @@ function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair
     if (reason !== undefined) doubts.set(pair, reason);
   }
   return doubts;
+}
+
+/** Lines that follow each other in the log as their rows do in the file. An interrupted import leaves such a run, and so does a shorter export. */
+function findRuns(checked: CheckedFile, { rows, lines }: BankMatch): readonly (readonly BookLine[])[] {
+  const following = new Map(rows.map((row, i) => [row, rows[i + 1]]));
+  const inLog = lines.toSorted((a, b) => a.posting.index - b.posting.index);
+  const runs: BookLine[][] = [];
+  let expected: CheckedPosting | undefined;
+  for (const line of inLog) {
+    const isOwn = isPaired(line) && hasSameReference(checked, line.row, line.posting);
+    if (isOwn && line.row === expected) runs.at(-1)?.push(line);
+    else if (isOwn) runs.push([line]);
+    expected = isOwn ? following.get(line.row) : undefined;
+  }
+  // Where the file goes on, the line at a run's end may be an equal fare of the next import.
+  const withoutEnds = (run: readonly BookLine[]): readonly BookLine[] => {
+    const first = run[0];
+    const last = run.at(-1);
+    const from = first?.row === rows[0] ? 0 : run.findIndex(({ amount }) => amount !== first?.amount);
+    const isAtEnd = last?.row === rows.at(-1) || last === inLog.at(-1);
+    return run.slice(from, isAtEnd ? undefined : 1 + run.findLastIndex(({ amount }) => amount !== last?.amount));
+  };
+  return runs.filter((run) => countAmounts(run) >= beyondChance).map(withoutEnds);
 }
 
 /** The flags apply to the whole file, so they are advised only if they would post no row that is shown to be in the book. */

@@ -42,7 +42,7 @@ export type BankMatch = {
 type Likeness = (posting: Omit<CheckedPosting, "line">) => string;
 
 /** Equal amounts occur by chance, but rarely this many different ones. */
-const beyondChance = 3;
+export const beyondChance: number = 3;
 
 /** The reference without the endings that have made it unique. An identifier never gets a day as its ending, but may contain one. */
 function nameOf({ hasIdentifiers }: CheckedFile, { ref, day }: Pick<CheckedPosting, "ref" | "day">): string {

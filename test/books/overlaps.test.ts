@@ -118,6 +118,35 @@ test.serial(
   },
 );
 
+test.serial("on days that another card shares, an import can be resumed, and an export extended", async (t) => {
+  const rows = ["@13,Tea,-1", "@13,Bus,-2", "@14,Shop,-4", "@14,Fuel,-8", "@15,Fee,-16", "@16,Rent,-32"];
+  const otherCard = `${plain}|@13,Cinema,-100|@14,Chemist,-200`;
+  const book = await openBook();
+  const load = (part) => book.load([plain, ...part].join("|"), ...bank);
+  await book.load(otherCard, ...bank);
+  await load(rows.slice(0, 3));
+  t.regex((await load(rows.slice(0, 5))).stdout, /2 new, 3 already/);
+  await book.load(`${plain}|@13,Taxi,-400`, ...bank);
+  t.regex((await load(rows)).stdout, /1 new, 5 already/);
+  t.is(await book.balance(), -763);
+});
+
+test.serial("another card's fare stays in doubt, even if it follows this card's rows in the log", async (t) => {
+  const book = await openBook();
+  const known = `${plain}|@12,Tea,-5|@13,Bus,-2|@14,Shop,-4`;
+  await book.load(known, ...bank);
+  await book.load(`${plain}|@14,Metro,-3|@14,Chemist,-20`, ...bank);
+  const { stderr } = await book.load(`${known}|@14,Metro,-3|@15,Fuel,-8`, ...bank);
+  t.regex(stderr, /line 5, .* another card.*\n.* has 1 mistake/);
+});
+
+test.serial("the advice to delete a row does not let an equal row take its place", async (t) => {
+  const book = await openBook();
+  await book.load(`${plain}|@12,Cinema,-20|@12,Tea,-1|@14,Metro,-3`, ...bank);
+  const { stderr } = await book.load(`${plain}|@12,Tea,-1|@14,Metro,-3|@14,Metro,-3`, ...bank, "--allow-repeats");
+  t.regex(stderr, /line 2, .* delete the row\. .*\n.*line 3, .* delete the row and all others with its day and amount/);
+});
+
 test.serial("the form of a reference does not decide whether a payment was entered by hand", async (t) => {
   for (const ref of ["2041", "BILL-1"]) {
     const book = await bookWithOpening();
