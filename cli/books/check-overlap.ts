@@ -68,14 +68,15 @@ function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair
   const lackingByDay = Map.groupBy(lacking, ({ posting }) => posting.day);
   const hasSameText = ({ isSameReference, row, posting }: Pair): boolean =>
     isSameReference || (row.memo !== "" && row.memo === posting.memo);
-  const isRepeat = isRepeatedFile(checked, match);
+  const repeatedDays = new Set(isRepeatedFile(checked, match) ? daysInOrder(pairs) : []);
   const inRuns = new Set(findRuns(checked, match).flatMap((run) => run.map(({ row }) => row)));
   const onWholeDays = pairs.filter((pair) => hasSameText(pair) && !lackingByDay.has(pair.row.day));
-  const overlapsInPart = inRuns.size > 0 || countAmounts(onWholeDays) > 1;
+  const overlapsInPart = inRuns.size > 0 || showsOverlap(onWholeDays, lacking);
   const hasOneAmount = countAmounts(pairs) === 1;
   const whyDoubtful = (pair: Pair): string | undefined => {
     const { row, posting } = pair;
-    if (pair.isSameReference && (checked.hasIdentifiers || isRepeat || inRuns.has(row))) return undefined;
+    if (pair.isSameReference && (checked.hasIdentifiers || repeatedDays.has(row.day) || inRuns.has(row)))
+      return undefined;
     if (pair.isContested) return "the import cannot tell whether that is the identifier of another payment";
     const needsOtherDays = pair.isImported && !(overlapsInPart && hasSameText(pair));
     const missed = lackingByDay.get(row.day)?.[0] ?? (needsOtherDays ? lacking[0] : undefined);
@@ -93,6 +94,23 @@ function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair
     if (reason !== undefined) doubts.set(pair, reason);
   }
   return doubts;
+}
+
+/** The days whose lines have the order of their rows. A fare that the bank has posted later stands elsewhere than the book's equal one. */
+function daysInOrder(pairs: readonly Pair[]): Iterable<string> {
+  const inLog = pairs.toSorted((a, b) => a.posting.index - b.posting.index);
+  return Map.groupBy(inLog, ({ row }) => row.day)
+    .entries()
+    .filter(([, ofDay]) => ofDay.every(({ row }, i) => row.line > (ofDay[i - 1]?.row.line ?? 0)))
+    .map(([day]) => day);
+}
+
+/** Two cards can share a fare and a subscription. So two amounts show an overlap only if the file lacks nothing from their days on. */
+function showsOverlap(shared: readonly Pair[], lacking: readonly BookLine[]): boolean {
+  const amounts = countAmounts(shared);
+  if (amounts >= beyondChance) return true;
+  const lastLacking = lacking.reduce((last, { posting }) => (posting.day > last ? posting.day : last), "");
+  return amounts > 1 && shared.every(({ row }) => row.day > lastLacking);
 }
 
 /** Lines that follow each other in the log as their rows do in the file. An interrupted import leaves such a run, and so does a shorter export. */

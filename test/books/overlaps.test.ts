@@ -140,6 +140,29 @@ test.serial("another card's fare stays in doubt, even if it follows this card's 
   t.regex(stderr, /line 5, .* another card.*\n.* has 1 mistake/);
 });
 
+for (const [name, first, second, line] of [
+  [
+    "two cards that share a fare and a subscription",
+    "@03,Metro,-3|@05,Films,-13|@07,Grocer,-41|@09,Fuel,-30",
+    "@03,Metro,-3|@05,Films,-13|@08,Chemist,-9|@10,Books,-20",
+    2,
+  ],
+  [
+    "an overlap whose only new row is an equal fare",
+    "@14,Grocer,-41|@14,Metro,-3|@14,Books,-20",
+    "@14,Books,-20|@14,Metro,-3",
+    3,
+  ],
+]) {
+  test.serial(`${name}: no fare is dropped in silence`, async (t) => {
+    const book = await openBook();
+    await book.load(`${plain}|${first}`, ...bank);
+    const { code, stderr } = await book.load(`${plain}|${second}`, ...bank);
+    t.regex(stderr, new RegExp(`line ${line}, .* another card or statement`));
+    t.is(code, 2);
+  });
+}
+
 test.serial("the advice to delete a row does not let an equal row take its place", async (t) => {
   const book = await openBook();
   await book.load(`${plain}|@12,Cinema,-20|@12,Tea,-1|@14,Metro,-3`, ...bank);
