@@ -15,7 +15,8 @@ function replicaAt(applied: number, isBehind = false) {
   const listeners = new Set<() => void>();
   const results = { last: applied };
   const replica = {
-    written: { index: 0 }, reportDelayMs: 0,
+    written: { index: 0 },
+    reportDelayMs: 0,
     results,
     progress: () => ({ applied: results.last, isReady: true, isBehind }),
     onNews: (listener: () => void) => {

@@ -81,7 +81,14 @@ test("entries before the first stored one are gone, and the answer names the fir
     failure: undefined,
   });
   const routes = logRoutes({
-    replica: { results, progress, written: { index: 0 }, reportDelayMs: 0, onNews: () => () => undefined, hurry: () => undefined },
+    replica: {
+      results,
+      progress,
+      written: { index: 0 },
+      reportDelayMs: 0,
+      onNews: () => () => undefined,
+      hurry: () => undefined,
+    },
     contracts: keyedLedger(newestRules).machine.contracts,
     entries: { write: async ({ first }) => [{ index: first, json: String(first) }] },
   });
