@@ -2,6 +2,7 @@
 import { limits } from "../ir/cost-table.ts";
 import { isSurrogate, utf8Size } from "./codec/utf8.ts";
 import { fault } from "./fault.ts";
+import { PartCache } from "./part-cache.ts";
 import { bytesOf, compareInt } from "./primitives/integer.ts";
 import type { Bytes, Data, Dictionary, List, Rat, Value } from "./value.ts";
 
@@ -93,7 +94,7 @@ export function weight(value: Value, most: number = Number.POSITIVE_INFINITY): n
 type Weighed = { readonly weight: number; readonly height: number };
 
 /** The state of the running `weight`: its work so far, the deepest level in the current part, and the parts that took long. */
-const walk: { steps: number; deepest: number; known: Map<Value, Weighed> | undefined } = {
+const walk: { steps: number; deepest: number; known: PartCache<Weighed> | undefined } = {
   steps: 0,
   deepest: 0,
   known: undefined,
@@ -118,7 +119,7 @@ function weightOfPart(value: Value, depth: number, most: number): number {
   walk.deepest = typeof value === "object" ? depth : depth - 1;
   const sum = typeof value === "object" ? weightOfObject(value, depth, most) : weightOfScalar(value, most);
   if (walk.steps > uncachedSteps && walk.steps - steps >= cachedPartSteps && depth > 1) {
-    walk.known ??= new Map();
+    walk.known ??= new PartCache();
     walk.known.set(value, { weight: sum, height: walk.deepest - depth });
   }
   if (deepest > walk.deepest) walk.deepest = deepest;

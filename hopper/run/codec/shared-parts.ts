@@ -2,6 +2,7 @@
  * Encodes each shared part of a large value once. V8 joins strings without copying them, so the length of an encoding is known after work
  * that grows with the distinct parts, and a command that cannot pay for that length ends before any byte is copied.
  */
+import { PartCache } from "../part-cache.ts";
 import type { Value } from "../value.ts";
 import { postponedCount } from "./deep-keys.ts";
 
@@ -13,7 +14,7 @@ const uncachedWeightMax = 2048;
 const cachedBytesMin = 32;
 
 /** By writer, since one value may stand for several types. Undefined unless a large value is being encoded. */
-let written: Map<Write, Map<Value, string>> | undefined;
+let written: Map<Write, PartCache<string>> | undefined;
 
 /** Encodes a whole value of this weight. */
 export function writeWhole(write: Write, value: Value, weight: number): string {
@@ -35,6 +36,6 @@ export function writePart(write: Write, part: Value): string {
   const bytes = write(part);
   // The mark of a postponed key must occur only once.
   if (bytes.length >= cachedBytesMin && postponedCount() === before)
-    written.set(write, (written.get(write) ?? new Map<Value, string>()).set(part, bytes));
+    written.set(write, (written.get(write) ?? new PartCache<string>()).set(part, bytes));
   return bytes;
 }

@@ -104,6 +104,31 @@ test("a weight and its fault do not depend on which parts are shared", (t) => {
   t.deepEqual([...endings].sort(), ["Error: DepthExceeded", "Error: TooLarge", "weight"]);
 });
 
+test("long numbers that share their lowest bits take no longer than others", (t) => {
+  const { machine } = hostWith("table t : List(Nat) => Nat\ncommand look (a : List(Nat)) = find t[a]").machine
+    .contracts;
+  const circumstances = { signers: new Set<string>(), now: 0, gasLimit: limits.gas };
+  const timeOf = (length: number, factor: bigint): number => {
+    const items = Array.from({ length }, (_, i) => BigInt(i + 1) * factor);
+    const times = [1, 2, 3].map(() => {
+      const start = process.threadCpuUsage();
+      t.is(execute(machine, "a", "look", [{ items }], circumstances).failure, undefined);
+      const { user, system } = process.threadCpuUsage(start);
+      return user + system;
+    });
+    return Math.min(...times);
+  };
+  // Encoding caches the shorter numbers, and weighing only the longer ones.
+  for (const [length, factor] of [
+    [8000, 2n ** 256n],
+    [3500, 2n ** 2048n],
+  ] as const) {
+    const ordinary = timeOf(length, factor + 1n);
+    const colliding = timeOf(length, factor);
+    t.true(colliding < 5 * ordinary, `${colliding} µs against ${ordinary} µs`);
+  }
+});
+
 test("both evaluators end generated calls on shared values alike, with any gas", (t) => {
   for (let seed = searchSeed; seed < searchSeed + cases(uses.length); seed++) {
     const [publication, go, description] = sharedValueLog(seed);
