@@ -33,6 +33,7 @@ import {
   refuseSecondLine,
   reportContinuation,
   reportDanglingElse,
+  reportLineUnderElse,
   reportSecondLine,
 } from "./indentation.ts";
 import { readNumber, readText, readTime } from "./literals.ts";
@@ -331,8 +332,10 @@ function readIf(cursor: Cursor, start: number): Expr {
   if (checkerRules() < 4 || is(cursor, "else")) {
     const token = expect(cursor, "else");
     const [noAt, isBare] = [cursor.at, atBareStatement(cursor)];
+    const isBraced = is(cursor, "{");
     no = readBranch(cursor, () => readExpr(cursor));
     (isBare ? refuseSecondLine : reportSecondLine)(cursor, ifAt, noAt);
+    if (!isBraced) reportLineUnderElse(cursor, noAt - 1);
     if (token.starts) cursor.elses.push({ token, endAt: cursor.at });
   } else {
     refuseDanglingElse(cursor, yesAt);

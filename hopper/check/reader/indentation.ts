@@ -22,6 +22,15 @@ export function refuseSecondLine(cursor: Cursor, ifAt: number, branchAt: number)
   if (hasSecondLine(cursor, ifAt, branchAt)) report(cursor, peek(cursor), secondLine);
 }
 
+/** The same for a line that starts with the `else` or with `} else`. Its `if` may stand far to the right, after a declaration's `=`. */
+export function reportLineUnderElse(cursor: Cursor, elseAt: number): void {
+  const after = peek(cursor);
+  if (!after.starts || closing.has(after.text)) return;
+  const before = cursor.tokens[elseAt - 1];
+  const first = before?.starts === true && before.text === "}" ? before : cursor.tokens[elseAt];
+  if (first?.starts === true && after.column > first.column) reportIndentation(cursor, after, secondLine);
+}
+
 /** The same for a branch after `else` that is an expression, which rules up to 5 accept. */
 export function reportSecondLine(cursor: Cursor, ifAt: number, branchAt: number): void {
   if (hasSecondLine(cursor, ifAt, branchAt)) reportIndentation(cursor, peek(cursor), secondLine);

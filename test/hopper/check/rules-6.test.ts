@@ -37,6 +37,9 @@ const misleading = {
   indentation: [
     "if c then\n  mark(1)\nelse\n  mark(2)\n  mark(3)",
     "if c then mark(1)\n          mark(2)",
+    " if c then mark(1)\n  else mark(2)\n       mark(3)",
+    " if c then mark(1)\n  else put t[1] = 2\n    mark(3)",
+    " if c then {\n    mark(1)\n  } else mark(2)\n    mark(3)",
     "if c then if n > 0 then mark(1)\nelse mark(2)",
     "if c then if n > 0 then mark(1) else if n > 1 then mark(3)\nelse mark(2)",
     "if c then put t[0] = if n > 0 then 1\nelse 2",
