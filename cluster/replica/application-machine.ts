@@ -82,6 +82,8 @@ const lengthBytes = 4;
 const versionBytes = lengthBytes + 32;
 /** A program that repeats an endless query leaves the admins this long to remove it. */
 const refusedMs = 600_000;
+const hungText =
+  "Error: the application hung in this query before a restart; if it was only slow, delete hung-queries in the data folder, and restart";
 const pieceBytes = 32 * 1024;
 /** A snapshot replaces the journal once that exceeds both this and the last snapshot, so its cost per command stays constant. */
 const journalBytesMin = 16 * 1024 * 1024;
@@ -170,8 +172,18 @@ function trial(own: Running, module: ApplicationModule): Checked<readonly TriedS
   const present = tryStep(module, own.application.snapshot);
   if (!present.ok) return present;
   const empty = tryStep(module, () => startApplication(own.module.create).snapshot());
+  // If the module keeps its state outside of `create`, that call has emptied it.
+  if (!hasSnapshot(own.application, present.value.from)) rollBack(own, "after a trial");
   // A migration may rely on data that the present state has.
   return { ok: true, value: empty.ok ? [present.value, empty.value] : [present.value] };
+}
+
+function hasSnapshot(application: Application, hash: string): boolean {
+  try {
+    return createHash("sha256").update(application.snapshot()).digest("hex") === hash;
+  } catch {
+    return false;
+  }
 }
 
 function tryStep({ create }: ApplicationModule, snapshot: () => Uint8Array): Checked<TriedStep> {
@@ -226,7 +238,7 @@ function rollBack(own: Running, where: string): void {
 
 function answer(own: Running, question: Uint8Array): Outcome {
   const { endless, hung, version, queryMsMax = stuckMs } = own;
-  if (hung?.has(version, question)) return failed("Error: the application hung in this query before its last restart");
+  if (hung?.has(version, question)) return failed(hungText);
   const tooLong = `the application did not answer this query within ${queryMsMax / 1000} s`;
   for (const [known, until] of endless) if (until < performance.now()) endless.delete(known);
   if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLong}`);

@@ -276,3 +276,29 @@ test("the check can begin with another version's state", async (t) => {
   ])
     t.regex(reasonOf(await checkApplication(fileWith(t, migrating(byte)), [], [], { snapshot })), expected);
 });
+
+test("a trial keeps the state of a version that has it outside of create", (t) => {
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 6 });
+  const sharing = () => {
+    let count = 0;
+    const create = (snapshot = [0]) => {
+      [count] = snapshot;
+      return {
+        apply: () => ({ ok: true, text: String(++count) }),
+        query: () => ({ ok: true, text: String(count) }),
+        snapshot: () => Uint8Array.of(count),
+      };
+    };
+    return { create, commandMs: 0 };
+  };
+  const modules = { first: sharing(), next: sharing() };
+  const hosted = { first: "first", moduleOf: (hash) => modules[hash], warn: t.fail };
+  const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
+  machine.apply(reportCodec.encode({ kind: "clock", time: 5000 }), validatorClientsFrom, 1);
+  t.is(showOutcome(machine.apply(Uint8Array.of(1), 7, 2)).text, "1");
+  for (const [i, version] of ["next", "first"].entries()) {
+    t.true(machine.versions.trial(version).ok);
+    t.is(showOutcome(machine.apply(Uint8Array.of(1), 7, 3 + i)).text, String(2 + i));
+  }
+});
