@@ -99,8 +99,11 @@ async function withHashIfNeeded(
   if (spared === undefined || brief.status === undefined) return brief;
   const { appliedIndex, snapshotBytes = 0 } = brief.status;
   const isComparable = all.filter(({ status }) => status?.appliedIndex === appliedIndex).length > 1;
-  if (isComparable || (output !== "table" && snapshotBytes <= hashedBytesMax))
-    return ask(brief.name, spared, timeout, true);
+  if (isComparable || (output !== "table" && snapshotBytes <= hashedBytesMax)) {
+    const hashed = await ask(brief.name, spared, timeout, true);
+    // The snapshot itself may keep a node with one thread from answering.
+    return hashed.busy ? { ...brief, reason: slowHashText(timeout) } : hashed;
+  }
   if (output === "table") return brief;
   return {
     ...brief,
@@ -114,12 +117,13 @@ async function ask(name: string, folder: string, seconds: number, wantsHash: boo
   const asked = readStatus(folder, ms, "brief");
   const [everything, brief] = await Promise.all([wantsHash ? readStatus(folder, ms) : asked, asked]);
   if (everything.ok) return { name, status: everything.value };
-  if (brief.ok) {
-    const reason = `hashing its state takes more than ${seconds} s; to see the hash, use a longer --timeout`;
-    return { name, status: brief.value, reason };
-  }
+  if (brief.ok) return { name, status: brief.value, reason: slowHashText(seconds) };
   const { silent, reason } = everything;
   return silent ? { name, note: "busy", busy: true, reason } : { name, note: "down", reason };
+}
+
+function slowHashText(seconds: number): string {
+  return `hashing its state takes more than ${seconds} s; to see the hash, use a longer --timeout`;
 }
 
 /** A node that does not answer has only its name and the reason, and `busy` if it runs. */

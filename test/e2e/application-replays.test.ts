@@ -1,10 +1,13 @@
 /** Replays and `juno status` never present a wrong state of an application as the right one. */
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { ledgerOf } from "../../client/ledger.ts";
+import { controlPath } from "../../cluster/status/control-path.ts";
+import { serveControl } from "../../cluster/status/serve-control.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { sampleStatus } from "../cluster/sample-status.ts";
 import { clusterIn, initWith, juno, saved } from "./application-cluster.ts";
 import { eventually, mostlyIdle } from "./cluster-processes.ts";
 
@@ -120,4 +123,24 @@ test.serial("different states above 10 MB make status fail, and missing hashes n
   }
   const hashes = (await status("-o", "json", "--no-hash")).stdout.match(/"stateHash": ?"unknown-[\w-]+"/g);
   t.is(new Set(hashes).size, 2);
+});
+
+test.serial("status shows a node that its own request for a hash keeps busy", async (t) => {
+  t.timeout(300_000);
+  const dir = await initWith(1, points(1));
+  clusterIn(t, dir);
+  const data = join(dir, "node0/data");
+  mkdirSync(data, { recursive: true });
+  let requests = 0;
+  const { close } = await serveControl(controlPath(data), async () =>
+    requests++ === 0 ? sampleStatus({ stateHash: "" }) : new Promise(() => undefined),
+  );
+  t.teardown(close);
+  // On a busy machine, even the first answer may be late.
+  const { stderr } = await eventually("the node's status", async () => {
+    requests = 0;
+    const ended = await runJunoHere(["status", "--dir", dir, "--timeout", "1", "-o", "json"]);
+    return /"up": ?true/.test(ended.stdout) ? ended : undefined;
+  });
+  t.regex(stderr, /node0: hashing its state takes more than 1 s/);
 });
