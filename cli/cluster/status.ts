@@ -3,7 +3,9 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { stateFaults } from "../../cluster/http/readiness.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { contradictions, renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
@@ -89,7 +91,7 @@ const hashedBytesMax = 10_000_000;
 
 /**
  * Commands wait while an application writes its snapshot. So a node is asked for its hash only if another one is at the same index, or if
- * a script may compare it and it is cheap.
+ * a script may compare it and it is cheap. A large snapshot is taken only while hardly any commands come.
  */
 async function withHashIfNeeded(
   { spared, ...brief }: FirstAnswer,
@@ -99,7 +101,8 @@ async function withHashIfNeeded(
   if (spared === undefined || brief.status === undefined) return brief;
   const { appliedIndex, snapshotBytes = 0 } = brief.status;
   const isComparable = all.filter(({ status }) => status?.appliedIndex === appliedIndex).length > 1;
-  if (isComparable || (output !== "table" && snapshotBytes <= hashedBytesMax)) {
+  const isSmall = snapshotBytes <= hashedBytesMax;
+  if (isSmall ? isComparable || output !== "table" : isComparable && (await isIdle(spared, brief.status, timeout))) {
     const hashed = await ask(brief.name, spared, timeout, true);
     // The snapshot itself may keep a node with one thread from answering.
     return hashed.busy ? { ...brief, reason: slowHashText(timeout) } : hashed;
@@ -109,6 +112,15 @@ async function withHashIfNeeded(
     ...brief,
     reason: "stateHash is unknown, since commands would wait for a large snapshot; to get it, add --hash",
   };
+}
+
+const idleMs = 1000;
+
+/** True if the node applies no more entries in `idleMs` than the validators' reports explain. */
+async function isIdle(folder: string, { appliedIndex, peers }: NodeStatus, seconds: number): Promise<boolean> {
+  await sleep(idleMs);
+  const later = await readStatus(folder, seconds * 1000, "brief");
+  return later.ok && later.value.appliedIndex - appliedIndex <= peers.length + 1;
 }
 
 /** Asks for the full and for the brief status; the brief one is shown if the full one takes too long. */

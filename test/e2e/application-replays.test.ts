@@ -144,3 +144,27 @@ test.serial("status shows a node that its own request for a hash keeps busy", as
   });
   t.regex(stderr, /node0: hashing its state takes more than 1 s/);
 });
+
+test.serial("status takes no large snapshot while commands come", async (t) => {
+  t.timeout(300_000);
+  const dir = await initWith(2, points(1));
+  clusterIn(t, dir);
+  const asked = [];
+  let entriesPerAnswer = 100;
+  for (const name of ["node0", "node1"]) {
+    const data = join(dir, name, "data");
+    mkdirSync(data, { recursive: true });
+    let appliedIndex = 0;
+    const { close } = await serveControl(controlPath(data), async (wanted) => {
+      asked.push(wanted);
+      appliedIndex += entriesPerAnswer;
+      return sampleStatus({ name, appliedIndex, stateHash: "", snapshotBytes: 11e6 });
+    });
+    t.teardown(close);
+  }
+  await runJunoHere(["status", "--dir", dir, ...patient]);
+  t.deepEqual(new Set(asked), new Set(["brief"]));
+  entriesPerAnswer = 0;
+  await runJunoHere(["status", "--dir", dir, ...patient]);
+  t.true(asked.includes("everything"));
+});
