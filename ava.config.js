@@ -8,7 +8,7 @@ setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 
 /** These take a minute or more. They start first, so that no processor is idle at the end. */
 const longest =
-  /\/together\/|\/(history|forgery|kill-cycles|markers|hand-overs|worst-leader|liars|mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[234]|going-back|mixed-cluster|under-load|wrong-checkpoints)\.test\.ts$/;
+  /\/together\/|\/(history|forgery|kill-cycles|markers|hand-overs|worst-leader|liars|mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[234]|going-back|mixed-cluster|under-load(-older)?|wrong-checkpoints)\.test\.ts$/;
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 

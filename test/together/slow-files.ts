@@ -48,7 +48,7 @@ const withTools = [
   "pages/clients",
   "pages/operating-ledger",
   "transport/{nngcat,tls}",
-  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
+  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load,under-load-older}",
 ];
 
 /** The quick tier runs these too, with fewer cases. */

@@ -9,7 +9,6 @@ import type { ExecutionContext } from "ava";
 import { runJuno } from "../../cli/application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
-import type { Layout } from "../../config/layouts.ts";
 import { runHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, rareHeartbeats, type TestCluster } from "../e2e/cluster-processes.ts";
@@ -45,7 +44,7 @@ export type OldCluster = {
 };
 
 /** East's gateway signs as client1, and North's as client3. Everything ends with the test. */
-export async function startOldCluster(t: ExecutionContext, commit: string, layout: Layout): Promise<OldCluster> {
+export async function startOldCluster(t: ExecutionContext, commit: string, layout: string): Promise<OldCluster> {
   // At each checkpoint, nodes of both versions compare their states.
   const nodeSettings = { ...rareHeartbeats, JUNO_THREADS_LAYOUT: layout, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "300" };
   const reader = newReader();

@@ -1,0 +1,5 @@
+/** Earlier releases are upgraded under load. */
+import { testUpgrade } from "./busy-upgrade.ts";
+
+testUpgrade("0.4", "c63d8f04", 4, "single");
+testUpgrade("0.5", "44803890", 5, "single");
