@@ -15,7 +15,7 @@ export type Result = {
 
 /**
  * Seeds of the tests, by size of the cluster: odd ones have a calm network, even ones a rough one. In each four seeds, the last two
- * vote through the leader. Outside the slow tier, only the first seed of each size runs.
+ * vote through the leader. Outside the slow tier, only one seed of each size runs.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
   [4, [1, 4]],
@@ -25,8 +25,12 @@ const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
 /** These rows take long and tell all their lies among four nodes, so the quick form runs only that size. */
 const longRows = ["B06", "B06d", "B06p", "B34", "A17", "A18", "A21", "A22", "A23"];
 
+/** These rows need two candidates in one term, which only the second seeds have. */
+const secondSeedRows = ["B09"];
+
 function quickSeeds({ id }: Row, nodes: number): readonly number[] {
-  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []).slice(0, 1);
+  const at = secondSeedRows.includes(id) ? 1 : 0;
+  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []).slice(at, at + 1);
 }
 
 let engine: Promise<Engine> | undefined;

@@ -25,7 +25,7 @@ const exceptions = {
   "docs/operating/deals.md: In Kubernetes": "needs a Kubernetes cluster",
 };
 
-const tests = globSync("test/**/*.test.ts", { cwd: root })
+const tests = globSync(["test/**/*.test.ts", "test/upgrades/busy-upgrade.ts"], { cwd: root })
   .map(read)
   .filter((source) => /\bfollow(Section)?\(/.test(source));
 const codeBlock = /^```\w*\n[\s\S]*?^```|(?<=\n\n)( {4}.*\n)+/gm;
