@@ -23,7 +23,7 @@
  */
 
 import { checkMs } from "../config/links.ts";
-import { signingThreads } from "../config/processors.ts";
+import { signingThreads, usableProcessors } from "../config/processors.ts";
 import { countOnThisMachine } from "../config/this-machine.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
@@ -343,11 +343,15 @@ function copyOfOptions(given: Omit<ConnectOptions, "secretSeed">, cluster: Diges
   };
 }
 
+/** Counted once, since that reads several files, and a process may open hundreds of clients. */
+let processors: number | undefined;
+
 function signerOf(
   options: Omit<ConnectOptions, "secretSeed">,
   { sign, secretSeed }: ClientKey,
 ): SignerPool | undefined {
-  const threads = options.signingThreads ?? signingThreads(countOnThisMachine(options.urls));
+  processors ??= usableProcessors();
+  const threads = options.signingThreads ?? signingThreads(countOnThisMachine(options.urls), processors);
   if (!Number.isInteger(threads) || threads < 0 || threads > 64)
     throw new RangeError(`signingThreads must be a whole number from 0 to 64; is ${threads}`);
   return threads === 0 || secretSeed === undefined ? undefined : openSignerPool({ sign, secretSeed, threads });

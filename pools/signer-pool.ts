@@ -38,7 +38,7 @@ type Shared = {
   ready: Pool | undefined;
 };
 
-/** Starting a thread takes about as long as this many signatures, so a client signs that many itself first. */
+/** A client signs this many commands itself first: a guess at the signatures that take as long as the start of a thread. */
 const commandsBeforeThreads = 1000;
 
 let shared: Shared | undefined;

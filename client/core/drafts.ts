@@ -19,7 +19,7 @@ export type Signers = {
   readonly draftsMax: number;
 };
 
-/** Passing a draft to a thread and back costs about three signatures. Each thread has one draft in work, and one that waits. */
+/** `commandsMin` is a guess at where a thread repays the way there and back. Each thread has one draft in work, and one that waits. */
 export function signersWith(threads: number): Signers {
   return { commandsMin: 16, draftsMax: 2 * threads };
 }
