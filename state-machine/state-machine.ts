@@ -84,12 +84,10 @@ export type StateMachine = {
   readonly stateHash: () => Uint8Array;
   /** This validator's last report of its clock, in milliseconds since 1970, or 0; undefined while no contract uses the time. */
   readonly clockShown: (validator: number) => number | undefined;
-  /** From rules 4 on: this validator's newest report, with zeros before the first, and the highest index that a quorum has reported. */
-  readonly reported: (validator: number) => {
-    readonly time: number;
-    readonly index: number;
-    readonly timedUpTo: number;
-  };
+  /** From rules 4 on: this validator's newest report, with zeros before the first. */
+  readonly reported: (validator: number) => { readonly time: number; readonly index: number };
+  /** The highest index that a quorum has reported. This sorts all validators' reports. */
+  readonly timedUpTo: () => number;
   /** The whole state as canonical bytes. */
   readonly snapshot: () => Uint8Array;
   /** A snapshot of this moment, encoded piece by piece while commands go on. It ends an earlier freeze. */
@@ -224,8 +222,8 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     reported: (validator) => ({
       time: lastReportedTime(own.clocks, validator) ?? 0,
       index: appliedBy(contracts.machine.applied, validator),
-      timedUpTo: timedUpTo(contracts.machine.applied, present.reporters.quorum),
     }),
+    timedUpTo: () => timedUpTo(contracts.machine.applied, present.reporters.quorum),
     snapshot: () => exportContracts(contracts),
     freeze: () => freezeMachine(contracts.machine),
     agreed: () => agreed,

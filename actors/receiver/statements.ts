@@ -37,8 +37,10 @@ export type Heard = {
   readonly clockShown: (validator: number) => number | undefined;
   /** The index of its last report of its state. */
   readonly saidUpTo: (validator: number) => number;
-  /** Its last report of its clock, and the highest index that a quorum has reported. */
-  readonly reported: (validator: number) => Readonly<Record<"time" | "index" | "timedUpTo", number>>;
+  /** Its last report of its clock. */
+  readonly reported: (validator: number) => Readonly<Record<"time" | "index", number>>;
+  /** The highest index that a quorum has reported. */
+  readonly timedUpTo: () => number;
   /** The agreed time. */
   readonly now: () => number;
   readonly configuration: () => Pick<Configuration, "validators" | "readOnly" | "rules">;
@@ -199,7 +201,8 @@ function isFresh({ freshAt }: Statements, time: number): boolean {
 /** Tells the receiver how fresh the agreed time is, if that has changed. */
 function timeNews(own: Statements, time: number): Post[] {
   const { self, applier, machine, probe } = own;
-  const [agreed, { time: heard, timedUpTo }] = [machine.now(), machine.reported(self)];
+  const agreed = machine.now();
+  const heard = machine.reported(self).time;
   // A clock that is behind the others, or was set back, must not take the time for fresh any longer than they do.
   own.freshAt = Math.min(agreed > own.agreed ? Math.max(own.freshAt, agreed) : own.freshAt, time);
   own.agreed = agreed;
@@ -209,7 +212,7 @@ function timeNews(own: Statements, time: number): Post[] {
     else probe.index = applier.lastToReport;
     if (own.check.doubt !== undefined) own.check.doubt.askedIndex ??= probe.index;
   }
-  if (probe?.index !== undefined && timedUpTo >= probe.index) {
+  if (probe?.index !== undefined && machine.timedUpTo() >= probe.index) {
     own.freshAt = Math.max(own.freshAt, Math.min(probe.sentAt, time));
     own.probe = undefined;
   }

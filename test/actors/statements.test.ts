@@ -34,7 +34,8 @@ test("numbers go on from the last one in the log, also with a clock that is a ye
       saidUpTo: () => log.saidUpTo,
       reportCodec,
       now: () => 0,
-      reported: () => ({ time: 0, index: 0, timedUpTo: 0 }),
+      reported: () => ({ time: 0, index: 0 }),
+      timedUpTo: () => 0,
     },
     write: (request, payload) => {
       said.push(request);

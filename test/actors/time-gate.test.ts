@@ -82,6 +82,7 @@ function validator(reportEveryMs = 0) {
     reportCodec,
     now: () => log.now,
     reported: () => log,
+    timedUpTo: () => log.timedUpTo,
   };
   const statements = createStatements({
     self: 0 as NodeId,
