@@ -16,6 +16,7 @@
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
 import { modeOfHello } from "../wire/answer-tree.ts";
+import { helloIdOfKeepAlives } from "../wire/keep-alive.ts";
 import { lengthOfHello } from "../wire/short-answers.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Configured } from "./configured.ts";
@@ -317,6 +318,7 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
     const length = lengthOfHello(node, state.config.self);
     if (mode !== undefined) addConnection(state.clients, client, connection, mode);
     else if (length !== undefined) setAnswerLength(state.clients, client, connection, length);
+    else if (node === helloIdOfKeepAlives(state.config.self)) state.io.keepAlive?.(connection);
     // A hello to another node is a replay, by someone who wants this client's answers.
     else tally(state.rejects, "hello to another node");
   }

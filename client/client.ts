@@ -41,6 +41,7 @@ import type { TlsOptions } from "../transport/credentials.ts";
 import { helloIdOf } from "../wire/answer-tree.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
+import { helloIdOfKeepAlives } from "../wire/keep-alive.ts";
 import { faultyMax } from "../wire/quorum.ts";
 import { type Checked, type ClientId, type Digest, type Genesis, type NodeId, sameBytes } from "../wire/types.ts";
 import { urlsOf } from "./addresses.ts";
@@ -383,6 +384,7 @@ function sessionConfigOf(
     given,
     tls: options.tls,
     hello: identity.hello,
+    keepAliveHello: (node) => identity.hello(helloIdOfKeepAlives(node)),
     signer,
     onConfirmed: options.configuration?.onChange,
   };

@@ -13,7 +13,8 @@ import type { SignerPool } from "../pools/signer-pool.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { runSoon } from "../transport/turn.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
-import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";
+import { keepAlive } from "../wire/keep-alive.ts";
+import { type Configuration, type ConfigurationProof, type NodeId, sameBytes } from "../wire/types.ts";
 import { createJob, type Job, type SignedCommand } from "./core/command.ts";
 import type { Agreement } from "./core/matching.ts";
 import { type Effect, type Event, tickMs } from "./core/protocol.ts";
@@ -31,6 +32,8 @@ export type SessionConfig = {
   readonly tls: TlsOptions | undefined;
   /** The first frame on each connection. */
   readonly hello: (node: NodeId) => Uint8Array;
+  /** The second frame, which asks for keep-alives. Without it, the link to a node that sends nothing is checked. */
+  readonly keepAliveHello?: (node: NodeId) => Uint8Array;
   /** Carries out the effect `sign`, and is closed with the session. */
   readonly signer?: SignerPool | undefined;
   /** Sees each connection that opens or closes, and each frame, before the core does. */
@@ -101,7 +104,7 @@ function tickAll(): void {
 
 /** Starts to dial the nodes. Throws one line that says what to correct if a URL is wrong. */
 export function openSession(config: SessionConfig): Session {
-  const { given, tls, hello, onLink } = config;
+  const { given, tls, hello, keepAliveHello, onLink } = config;
   const urls = config.urlsOf(config.core.inForce.configuration);
   const core = createState({ ...config.core, dialed: urls.size });
   const handleFrames = (): void => {
@@ -120,9 +123,13 @@ export function openSession(config: SessionConfig): Session {
     ...{ urls, given, hello, ...(tls && { tls }) },
     checkMs: config.core.limits.checkMs,
     otherwise: (node) => clientsUrlOf(newestOf(core).configuration, node),
-    onOpen: (node) => onEvent({ kind: "opened", node }),
+    onOpen: (node) => {
+      if (keepAliveHello !== undefined) links.send(node, keepAliveHello(node));
+      onEvent({ kind: "opened", node });
+    },
     onClose: (node) => onEvent({ kind: "closed", node }),
     onFrame: (node, frame) => {
+      if (sameBytes(frame, keepAlive)) return;
       if (session.arrived.push({ kind: "frame", node, frame }) === 1) runSoon(handleFrames);
     },
   });
@@ -197,9 +204,6 @@ function carryOut(session: Session, effect: Effect): void {
     case "send":
       // A frame that is not accepted counts as lost: the core sends it again.
       if (!effect.isRepeat || links.backlogBytes(effect.node) < backlogBytesMax) links.send(effect.node, effect.frame);
-      return;
-    case "arrived":
-      links.confirmArrival(effect.node);
       return;
     case "wake":
       (effect.isUrgent ? queueMicrotask : setImmediate)(() => dispatch(session, { kind: "woken" }));

@@ -33,8 +33,6 @@ type LinksConfig = {
 export type Links = {
   /** Queues a frame, which must not change afterwards; returns false if the validator is not connected or its queue is full. */
   send(node: NodeId, frame: Uint8Array): boolean;
-  /** See `Dialer.confirmArrival`. */
-  confirmArrival(node: NodeId): void;
   /** Bytes that wait to be sent to the validator. */
   backlogBytes(node: NodeId): number;
   stats(): ReadonlyMap<NodeId, DialerStats>;
@@ -95,7 +93,6 @@ export function openLinks(config: LinksConfig): Links {
       const dialer = links.get(node)?.dialer;
       return dialer?.isConnected() === true && dialer.send(frame);
     },
-    confirmArrival: (node) => links.get(node)?.dialer.confirmArrival(),
     backlogBytes: (node) => links.get(node)?.dialer.stats().queuedBytes ?? 0,
     stats: () => new Map([...links].map(([node, { dialer }]) => [node, dialer.stats()])),
     follow: (urls) => {

@@ -39,8 +39,6 @@ export type Dialer = {
    * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed.
    */
   send(frame: Uint8Array): boolean;
-  /** To be called when something else shows that frames arrive. For `checkMs`, it counts as a frame from the peer. */
-  confirmArrival(): void;
   /** As in the statistics, which cost more. */
   isConnected(): boolean;
   stats(): DialerStats;
@@ -82,9 +80,6 @@ export function dial(config: DialerConfig): Dialer {
   connect(state);
   return {
     send: (frame) => send(state, frame),
-    confirmArrival: () => {
-      state.heard = true;
-    },
     isConnected: () => isConnected(state),
     stats: () => statsOf(state),
     close: (drainMs) => close(state, drainMs),

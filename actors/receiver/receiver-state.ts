@@ -59,6 +59,8 @@ export type Io = {
   readonly clock?: () => number;
   /** False if this command need not wait for that time; `isAsked` is that of `TimeNews`. Default: every command waits. */
   readonly mayReadTime?: (payload: Uint8Array, isAsked: boolean) => boolean;
+  /** From now on, this connection gets keep-alives (wire/keep-alive.ts). */
+  readonly keepAlive?: (connection: number) => void;
   /** Closes a connection. */
   readonly close: (connection: number, reason: string) => void;
 };

@@ -34,8 +34,6 @@ export type Event =
 export type Effect =
   /** A repeat may be left out while the connection has a long backlog. */
   | { readonly kind: "send"; readonly node: NodeId; readonly frame: Uint8Array; readonly isRepeat: boolean }
-  /** This node sends no answers, but has received the frames so far. */
-  | { readonly kind: "arrived"; readonly node: NodeId }
   /** Asks for `woken`: after the input that waits, or before it if `isUrgent`. */
   | { readonly kind: "wake"; readonly isUrgent: boolean }
   /** Asks for `alarm` after this time, which is shorter than a tick. */

@@ -185,17 +185,13 @@ function adoptConfiguration(state: State, now: number): void {
 }
 
 function settle(state: State, agreements: readonly Agreement[], now: number): void {
-  const { retry, preference, pump, matching, pending, spare } = state;
+  const { retry, preference, pump, matching, pending } = state;
   const [first] = agreements;
   if (first === undefined) return;
   endSilence(retry, agreements, now);
   countAgreements(preference, agreements.length);
   if (pump.signing !== undefined) countAnswer(pump.signing.numbering, first.firstSentAt, now);
   if (isChosenLate(retry, first.request)) chooseAnother(preference);
-  const { chosen } = preference;
-  // A command that a witness got says nothing about the link to the chosen validator.
-  if (chosen !== undefined && spare.nodes.includes(chosen) && first.request > retry.shownUpTo)
-    state.emit({ kind: "arrived", node: chosen });
   if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax)
     spareOthers(state, first, now);
   for (const agreement of agreements) settleRequest(pump, agreement, now);

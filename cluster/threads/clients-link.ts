@@ -36,10 +36,10 @@ export function startClientsThread(
   deliver: Link["deliver"],
   waitingFrames: () => number,
 ): ClientsLink {
-  const { name, listenClients, tls, queueBytesMax } = setup;
+  const { name, listenClients, tls, queueBytesMax, timeoutScale = 1 } = setup;
   const worker = new Worker(new URL(`./clients-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${name}/clients`,
-    workerData: { name, listenClients, tls, queueBytesMax } satisfies ClientsBoot,
+    workerData: { name, listenClients, tls, queueBytesMax, timeoutScale } satisfies ClientsBoot,
     resourceLimits: threadMemory,
   });
   const link: Link = { worker, deliver, waitingFrames, open: new Set(), packer: undefined, unwrittenBytes: 0 };
@@ -54,6 +54,7 @@ export function startClientsThread(
     reply: (connection, frame) => reply(link, connection, frame),
     hold: (connection, isHeld) => order(link, orders.hold, connection).number(isHeld ? 1 : 0),
     known: (connection, member) => order(link, orders.known, connection).bytes(encoder.encode(member)),
+    keepAlive: (connection) => void order(link, orders.keepAlive, connection),
     close: (connection, reason) => {
       if (link.open.delete(connection)) order(link, orders.close, connection).bytes(encoder.encode(reason));
     },

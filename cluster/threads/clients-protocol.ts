@@ -7,8 +7,8 @@ import { frameBytesMax } from "../../wire/limits.ts";
  */
 export const events = { opened: 1, frame: 2, closed: 3, written: 4 } as const;
 
-/** The receiver sends `reply` with its bytes, `known` and `close` with a text, `hold` and `congested` with 0 or 1, and `taken`. */
-export const orders = { reply: 1, known: 2, close: 3, hold: 4, congested: 5, taken: 6 } as const;
+/** The receiver sends `reply` with its bytes, `known` and `close` with a text, `hold` and `congested` with 0 or 1, `taken` and `keepAlive`. */
+export const orders = { reply: 1, known: 2, close: 3, hold: 4, congested: 5, taken: 6, keepAlive: 7 } as const;
 
 /** A frame counts this many bytes more, for the work of handling it. */
 export const frameWeight = 256;

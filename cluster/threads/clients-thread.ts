@@ -28,7 +28,7 @@ import {
 } from "./clients-protocol.ts";
 import { createConnections, type Incoming, openListener, putLast, socketsOf } from "./receiver-connections.ts";
 
-export type ClientsBoot = Pick<NodeSetup, "name" | "listenClients" | "tls" | "queueBytesMax">;
+export type ClientsBoot = Pick<NodeSetup, "name" | "listenClients" | "tls" | "queueBytesMax" | "timeoutScale">;
 
 /** Events for one message, with the weight of its frames by connection. */
 type Parcel = { readonly packer: Packer; readonly weights: Map<number, number>; weight: number; isEmpty: boolean };
@@ -163,6 +163,7 @@ function obey(from: Unpacker): void {
   else if (order === orders.taken) onTaken();
   else if (order === orders.hold) hold(connection, from.number() === 1);
   else if (order === orders.known) sockets.known(connection, decoder.decode(from.bytes()));
+  else if (order === orders.keepAlive) sockets.keepAlive(connection);
   else if (order === orders.close) sockets.close(connection, decoder.decode(from.bytes()));
   else {
     isCongested = from.number() === 1;

@@ -3,29 +3,40 @@
 import type { Mailbox } from "../../actors/mailbox.ts";
 import type { Entrance } from "../../actors/receiver/admission.ts";
 import type { Io } from "../../actors/receiver.ts";
+import { checkMs } from "../../config/links.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, type ListenerLimits, listen } from "../../transport/listener.ts";
 import { otherCluster } from "../../wire/envelope.ts";
+import { keepAlive } from "../../wire/keep-alive.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import { otherClusterNotice } from "../../wire/other-cluster.ts";
 import type { NodeSetup } from "./boot.ts";
+import {
+  beginKeepAlives,
+  createKeepAlives,
+  endKeepAlives,
+  type KeepAlives,
+  markRead,
+  markWritten,
+} from "./keep-alives.ts";
 
 export type Incoming = Extract<Mailbox["receiver"], { kind: "frame" | "closed" }>;
 
 /** The receiver's calls on connections. */
-export type Sockets = Pick<Io, "reply" | "hold" | "known" | "close"> & {
+export type Sockets = Pick<Required<Io>, "reply" | "hold" | "known" | "close" | "keepAlive"> & {
   /** No connection is read while this is true. */
   readonly setCongested: (isCongested: boolean) => void;
 };
 
 export type ReceiverConnections = {
-  readonly setup: Pick<NodeSetup, "tls" | "queueBytesMax">;
+  readonly setup: Pick<NodeSetup, "tls" | "queueBytesMax" | "timeoutScale">;
   readonly deliver: (mail: Incoming) => void;
   readonly onOpen: ((number: number) => void) | undefined;
   readonly byNumber: Map<number, { readonly connection: Connection; readonly listener: () => Listener }>;
   /** Connections that are not read. */
   readonly held: Set<number>;
+  readonly keepAlives: KeepAlives;
   /** Upper bound of the answers that clients have not read: corrected only when it exceeds the limit. */
   owedBytes: number;
   /** No connection is read while the receiver's mail waits for credit. */
@@ -49,7 +60,20 @@ export function createConnections(
   deliver: ReceiverConnections["deliver"],
   onOpen?: ReceiverConnections["onOpen"],
 ): ReceiverConnections {
-  return { setup, deliver, onOpen, byNumber: new Map(), held: new Set(), owedBytes: 0, congested: false, numbers: 0 };
+  // The other half of the client's wait is for the way here and back.
+  const withinMs = (checkMs * (setup.timeoutScale ?? 1)) / 2;
+  const connections: ReceiverConnections = {
+    setup,
+    deliver,
+    onOpen,
+    byNumber: new Map(),
+    held: new Set(),
+    keepAlives: createKeepAlives(withinMs, (number) => reply(connections, number, keepAlive)),
+    owedBytes: 0,
+    congested: false,
+    numbers: 0,
+  };
+  return connections;
 }
 
 export function socketsOf(connections: ReceiverConnections): Sockets {
@@ -59,6 +83,10 @@ export function socketsOf(connections: ReceiverConnections): Sockets {
     known: (number, member) => {
       const known = connections.byNumber.get(number);
       known?.listener().known(known.connection, member);
+    },
+    keepAlive: (number) => {
+      // A connection may have closed before its HELLO was verified.
+      if (connections.byNumber.has(number)) beginKeepAlives(connections.keepAlives, number);
     },
     close: (number, reason) => {
       const last = reason === otherCluster && isOfClient(number) ? otherClusterNotice : undefined;
@@ -101,6 +129,7 @@ function regulate({ byNumber, held, congested }: ReceiverConnections, number: nu
 function reply(connections: ReceiverConnections, number: number, frame: Uint8Array): void {
   const known = connections.byNumber.get(number);
   known?.connection.send(frame);
+  markWritten(connections.keepAlives, number);
   connections.owedBytes += frame.length;
   if (connections.owedBytes > owedBytesMax) connections.owedBytes = known?.listener().relieve(owedBytesMax / 2) ?? 0;
 }
@@ -111,7 +140,7 @@ export async function openListener(
   entrance: Entrance,
   url: string,
 ): Promise<Listener> {
-  const { setup, deliver, byNumber, held } = connections;
+  const { setup, deliver, byNumber, held, keepAlives } = connections;
   const parsed = parseAddress(url);
   if (!parsed.ok) throw new Error(parsed.reason);
   const numberOf = new Map<Connection, number>();
@@ -129,6 +158,7 @@ export async function openListener(
     },
     onFrame: (connection, frame) => {
       const number = numberOf.get(connection) ?? 0;
+      markRead(keepAlives, number);
       // Votes are checked at once: a few at a time cost the least here.
       if (entrance === "peer") deliver({ kind: "frame", entrance, connection: number, frame });
       else deliver({ kind: "frame", entrance, connection: number, frame, more: true });
@@ -138,6 +168,7 @@ export async function openListener(
       numberOf.delete(connection);
       byNumber.delete(number);
       held.delete(number);
+      endKeepAlives(keepAlives, number);
       deliver({ kind: "closed", connection: number });
     },
     isReading: () => !connections.congested,

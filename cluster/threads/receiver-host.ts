@@ -182,6 +182,7 @@ function ioOf(own: HostState): Io {
     },
     hold: (number, isHeld) => socketsFor(own, number).hold(number, isHeld),
     known: (number, member) => socketsFor(own, number).known(number, member),
+    keepAlive: (number) => socketsFor(own, number).keepAlive(number),
     close: (number, reason) => socketsFor(own, number).close(number, reason),
   };
 }

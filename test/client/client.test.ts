@@ -68,7 +68,7 @@ test("a command goes to one validator only, and f+1 validators answer", async (t
     sent.reduce((sum, count) => sum + count, 0),
     1,
   );
-  await until(() => cluster.validators.every(({ frames }) => frames.hello === 2));
+  await until(() => cluster.validators.every(({ frames }) => frames.hello === 3));
 });
 
 test("one liar of four changes nothing and is identified", async (t) => {

@@ -208,7 +208,6 @@ function carryOut(client: Client, effect: Effect, isSending: boolean): void {
       client.queries.delete(effect.query);
       return;
     case "replaced":
-    case "arrived":
     case "confirmed":
       return;
     default:

@@ -262,14 +262,21 @@ test("second connections show that a silent peer can be reached, and cost a good
   await waitUntil("all came", () => frames.length === sent + queuedFrames);
 });
 
-test("a silent peer is not checked while something else shows that frames arrive", async (t) => {
-  const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
-  const dialer = link(t, listener.address, { checkMs: 1 });
+test("a peer that sends frames is not checked", async (t) => {
+  const checkMs = 3_000;
+  const listener = await listen({
+    address: address("tcp://127.0.0.1:0"),
+    protocol: "pair0",
+    limits,
+    onFrame: (connection, frame) => connection.send(frame),
+  });
+  t.teardown(() => listener.close());
+  const dialer = link(t, listener.address, { protocol: "pair0", checkMs });
   await waitUntil("it is connected", () => dialer.stats().connected);
-  await waitUntil("some frames came", () => {
+  const until = performance.now() + 1.2 * checkMs;
+  await waitUntil("a check would have been made", () => {
     send(dialer, "on");
-    dialer.confirmArrival();
-    return frames.length >= 5;
+    return performance.now() > until;
   });
   t.is(listener.stats().accepted, 1);
 });

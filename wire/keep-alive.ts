@@ -1,0 +1,15 @@
+/**
+ * A node's frame to a client whose frames it reads but has not answered. It needs no signature, since it only shows that the connection works.
+ * Source: docs/reference/wire-format.md, Keep-alives.
+ */
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import type { NodeId } from "./types.ts";
+
+export const keepAlive: Uint8Array = utf8ToBytes("juno/alive");
+
+const highestHelloId = 0x83ff_ffff;
+
+/** A client asks for keep-alives by a further HELLO, which names this id instead of the node's. Nodes before 0.7 ignore it. */
+export function helloIdOfKeepAlives(node: NodeId): NodeId {
+  return (highestHelloId - node) as NodeId;
+}
