@@ -23,8 +23,8 @@ const rationed: ReadonlySet<string> = new Set(["timeout", "requestVote", "reques
  * several others.
  */
 const inRowMax = 4;
-/** The interval in which one more message of each kind may pass. */
-const intervalMs = 20;
+/** The receiver's interval. One more message of each kind may pass in it, and votes that may be unnecessary wait for its end. */
+export const intervalMs = 20;
 
 export function createRepeats(): Repeats {
   return { recent: new Set(), rations: new Map() };

@@ -3,6 +3,7 @@
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
 import type { LaneName } from "../../actors/receiver/admission.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
+import { intervalMs } from "../../actors/receiver/repeats.ts";
 import { describe, type Io, receive, type State, start } from "../../actors/receiver.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
 import { checksFor } from "../../pools/change-checks.ts";
@@ -48,8 +49,6 @@ const priorityOf: Readonly<Record<LaneName, Lane>> = {
   appends: lanes.entries,
   commands: lanes.commands,
 };
-/** The receiver's interval: it defers votes that may turn out to be unnecessary, and messages that came too soon. */
-const laterMs = 20;
 
 type HostState = {
   readonly setup: NodeSetup;
@@ -178,7 +177,7 @@ function ioOf(own: HostState): Io {
     clock: () => Date.now(),
     ...(own.setup.application === undefined && { mayReadTime }),
     later: () => {
-      own.laterTimer ??= setTimeout(beginInterval, laterMs, own);
+      own.laterTimer ??= setTimeout(beginInterval, intervalMs, own);
     },
     hold: (number, isHeld) => socketsFor(own, number).hold(number, isHeld),
     known: (number, member) => socketsFor(own, number).known(number, member),
@@ -188,7 +187,7 @@ function ioOf(own: HostState): Io {
 }
 
 function beginIntervalIfDue(own: HostState): void {
-  if (performance.now() - own.laterAt >= laterMs) beginInterval(own);
+  if (performance.now() - own.laterAt >= intervalMs) beginInterval(own);
 }
 
 function beginInterval(own: HostState): void {

@@ -7,6 +7,7 @@ import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
 import * as log from "../../actors/log.ts";
 import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
+import { intervalMs } from "../../actors/receiver/repeats.ts";
 import * as receiver from "../../actors/receiver.ts";
 import * as sender from "../../actors/sender.ts";
 import type { Pace } from "./schedule.ts";
@@ -60,9 +61,9 @@ export function later(life: Life, way: string, delay: number, run: () => void): 
 export function beginIntervalLater(life: Life): void {
   if (life.intervalDue) return;
   life.intervalDue = true;
-  later(life, "later", 20 * life.around.random.next(), () => {
+  later(life, "later", intervalMs * life.around.random.next(), () => {
     life.intervalDue = false;
-    deliver(life, "receiver", { kind: "later", passedMs: 20 });
+    deliver(life, "receiver", { kind: "later", passedMs: intervalMs });
   });
 }
 
