@@ -221,5 +221,15 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     y: axis,
     marks: [{ kind: "bar", points: pointsOf(shares) }],
   };
-  return [picture("against", setup, `Against commit ${settings.other} (median of ${settings.runs} runs)`, [panel])];
+  return [
+    picture(
+      "against",
+      setup,
+      {
+        question: `Against commit ${settings.other}`,
+        load: `both versions get the same loads in turn; median of ${settings.runs} runs`,
+      },
+      [panel],
+    ),
+  ];
 }

@@ -5,10 +5,11 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
-import { coresBenchmark } from "./cores.ts";
+import { type CoresFlags, coresBenchmark } from "./cores.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, publishedParts } from "./harness/flags.ts";
+import { floodSeconds } from "./harness/measure-flood.ts";
 import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
@@ -22,10 +23,31 @@ import { throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
-/** The length of each measurement. Starts and warm-ups take half of the total time, whatever this is. */
+/** Of measurements that the README does not show. Its floods last `floodSeconds`. */
 const seconds = 3;
-/** Three runs rise or fall in a row by chance in a third of all series, which cannot be told from a drift. */
-const runs = 5;
+/** The fewest whose median ignores one disturbed run. */
+const runs = 3;
+
+/** The pool starts new processes for each slice, so measuring it as long as the nodes would take four minutes more. */
+const coresWithShortPool: Benchmark<CoresFlags> = {
+  ...coresBenchmark,
+  measure: async (flags, session) => {
+    const nodes = await coresBenchmark.measure({ ...flags, only: ["validator", "cluster"] }, session);
+    const poolSeconds = flags.quick ? 1 : seconds;
+    // An interrupted run keeps the settings of the nodes.
+    const pool = await coresBenchmark.measure(
+      { ...flags, only: ["pool"], seconds: poolSeconds },
+      { ...session, plan: () => undefined },
+    );
+    if (nodes === undefined || pool === undefined) return undefined;
+    return {
+      ...nodes,
+      settings: { ...nodes.settings, only: ["validator", "cluster", "pool"], poolSeconds },
+      rows: [...nodes.rows, ...pool.rows],
+      notes: [...new Set([...nodes.notes, ...pool.notes])],
+    };
+  },
+};
 
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
   const chosen: readonly PartName[] = only ?? [
@@ -75,26 +97,26 @@ function partsOf(
         common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs },
       );
   const onFour = { ...common, nodes: 4 };
-  // The demo warms a cluster up in a third of the time. `peers`, `cores` and `hosts` measure std/money.
+  // The demo warms a cluster up in a third of the time. `peers` and `cores` measure std/money.
   const demo = { ...common, workload: "demo" };
   return {
-    peers: part(peersBenchmark, common, { seconds, runs }),
+    peers: part(peersBenchmark, common, { seconds: 2, headlineSeconds: floodSeconds, runs }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
-    hosts: part(hostsBenchmark, onFour, { seconds }),
-    cores: part(
-      coresBenchmark,
-      { ...onFour, only: ["validator", "cluster", "pool"] },
-      { seconds: 2 * seconds, runs, accounts: 10_000 },
-    ),
-    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds, runs }),
+    hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds: 2, runs }),
+    cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
+    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20], seconds: floodSeconds, runs }),
     latency: part(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },
-      { rates: [200, 1000, 2500, 4000, 8000, 12_000], seconds },
+      { rates: [200, 1000, 2500, 4000, 8000, 10_000], seconds },
     ),
-    flood: part(floodBenchmark, { ...demo, open: [1, 16, 256], batched: false, every: 500 }, { seconds, runs }),
+    flood: part(
+      floodBenchmark,
+      { ...demo, open: [1, 8, 64, 512, 4096], batched: false, every: 500 },
+      { seconds: floodSeconds, runs },
+    ),
     recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs }),
     history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),

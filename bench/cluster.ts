@@ -213,5 +213,7 @@ function pictures(file: RunFile): readonly Picture[] {
     barPanel("Rate", ofMetric(summary, "rate")),
     barPanel("Latency, p50", ofMetric(summary, "latency p50")),
   ];
-  return [picture("cluster", setup, `Cluster ${settings.cluster}: ${workloadTitle(settings)}`, panels)];
+  return [
+    picture("cluster", setup, { question: `Cluster ${settings.cluster}`, load: workloadTitle(settings) }, panels),
+  ];
 }

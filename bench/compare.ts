@@ -6,7 +6,7 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
-import { commitText } from "./harness/setup.ts";
+import { commitText, placementOf } from "./harness/setup.ts";
 import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";
@@ -25,7 +25,7 @@ export type Compared = {
 const runsMin = 5;
 
 /** Figures are comparable only if these facts of the setup are equal. */
-const sameNeeded = ["cpu", "cores", "engine", "node", "placed"] as const;
+const sameNeeded = ["cpu", "cores", "engine", "node"] as const;
 
 const schema = {
   type: "object",
@@ -152,6 +152,7 @@ function comparedFactsOf(run: RunFile): Record<string, string | undefined> {
   const { set = [], flags: _, ...settings } = run.settings;
   return Object.fromEntries([
     ...sameNeeded.map((fact) => [fact, String(run.setup[fact])]),
+    ["placed", placementOf(run.setup)],
     ...Object.entries(factsOf(run)),
     ...Object.entries(settings).map(([name, value]) => [`the setting ${name}`, String(value)]),
     ...[set].flat().map((text) => `the setting ${text}`.split("=")),

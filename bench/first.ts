@@ -80,5 +80,12 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     panel("Latency, one at a time", "ms"),
     panel("Processor time of all nodes", "µs/command"),
   ];
-  return [picture("first", setup, `First figures: the demo's transfers on ${settings.nodes} nodes`, panels)];
+  return [
+    picture(
+      "first",
+      setup,
+      { question: "First figures", load: `the demo's transfers on ${settings.nodes} nodes` },
+      panels,
+    ),
+  ];
 }

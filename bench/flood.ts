@@ -13,7 +13,16 @@ import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { electionsIn, peakMemoryMiB, type Sample } from "./harness/watch-nodes.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
-import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
+import {
+  barPanel,
+  type Panel,
+  type Picture,
+  type Point,
+  picture,
+  pointsOf,
+  samplePoints,
+  singlePanel,
+} from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric, type Row } from "./report/series.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
@@ -166,11 +175,12 @@ function pictures(file: RunFile): Picture[] {
   const panels = Object.entries(titles).map(([metric, title]): Panel => {
     const figures = ofMetric(curve?.summary ?? summary, metric);
     if (curve === undefined) return barPanel(title, figures, ({ series }) => series);
+    const isLog = curve.x.scale === "log" && !metric.includes("memory") && figures.every(({ min }) => min > 0);
     return {
       title,
       height: 180,
       x: curve.x,
-      y: { title: figures[0]?.unit ?? "" },
+      y: { title: figures[0]?.unit ?? "", scale: isLog ? "log" : "linear" },
       marks: [{ kind: "line", dots: true, points: pointsOf(figures) }],
     };
   });
@@ -178,7 +188,33 @@ function pictures(file: RunFile): Picture[] {
   const question = Array.isArray(settings.open)
     ? `How do the leader's batches follow ${flood}?`
     : `How does each variant handle ${flood}?`;
-  return [picture("flood", setup, [question, loadTitle(settings), setup.placed], panels, 2)];
+  const draw = (name: string, text: string, drawn: readonly Panel[]): Picture => ({
+    ...picture(name, setup, { question: text, load: loadTitle(settings) }, drawn, 2),
+    labelOf: (variant) =>
+      variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`),
+  });
+  const [batches, ...others] = panels;
+  const variesOnlyLoad = Array.isArray(settings.open) && curve?.summary.every(({ series }) => series === "");
+  if (!variesOnlyLoad || batches === undefined) return [draw("flood", question, panels)];
+  return [
+    draw("flood", question, [
+      withValues({
+        ...batches,
+        ...singlePanel,
+        x: { ...batches.x, title: `${settings.batched ? "batches" : "commands"} in flight (sent, not yet answered)` },
+        y: { ...batches.y, title: "commands in a batch, mean" },
+      }),
+    ]),
+    draw("flood-effects", "How do throughput, latency and memory follow the load?", others),
+  ];
+}
+
+/** Values are hard to read from a logarithmic axis. */
+function withValues(panel: Panel): Panel {
+  const points = panel.marks
+    .flatMap((mark) => mark.points)
+    .map(({ x, y }) => ({ x, y, series: Math.round(y).toLocaleString("en") }));
+  return { ...panel, marks: [...panel.marks, { kind: "label", align: "right", points }] };
 }
 
 function overTime({ setup, settings, samples }: RunFile): Picture[] {
@@ -218,7 +254,7 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
     picture(
       "flood",
       setup,
-      [title, loadTitle(settings), setup.placed],
+      { question: title, load: loadTitle(settings) },
       [
         { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: overLastSecond(mark.points) })) },
         panel("Batch size of the leader", "batch size", "commands"),

@@ -103,7 +103,11 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     picture(
       "gas",
       setup,
-      ["How much processor time does one unit of gas buy?", `on one thread; median of ${settings.runs} runs`],
+      {
+        question: "How much processor time does one unit of gas buy?",
+        load: `on one thread; median of ${settings.runs} runs`,
+        isPlaced: false,
+      },
       panels,
     ),
   ];

@@ -183,5 +183,12 @@ function pictures({ setup, summary }: RunFile): Picture[] {
       ({ x }) => `${Number(x).toLocaleString("en")} entries`,
     ),
   );
-  return [picture("history", setup, ["What takes longer as the log grows?", "a cluster of one node"], panels)];
+  return [
+    picture(
+      "history",
+      setup,
+      { question: "What takes longer as the log grows?", load: "a cluster of one node" },
+      panels,
+    ),
+  ];
 }

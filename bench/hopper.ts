@@ -79,7 +79,11 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     picture(
       "hopper",
       setup,
-      ["How fast does the state machine run transfers?", `on one thread; median of ${settings.runs} runs`],
+      {
+        question: "How fast does the state machine run transfers?",
+        load: `on one thread; median of ${settings.runs} runs`,
+        isPlaced: false,
+      },
       [panel],
     ),
   ];

@@ -4,10 +4,10 @@ import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
-import { demoOf, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
 import { namespacesObstacle } from "./links/network-namespace.ts";
-import { barPanel, type Picture, picture } from "./report/charts.ts";
+import { dotPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric } from "./report/series.ts";
 
@@ -19,13 +19,16 @@ export type HostsFlags = CommonFlags &
     readonly delay?: number;
   };
 
+/** Each differs from the first in either bandwidth or delay. */
 const networks: readonly Network[] = [
+  { mbit: 0, delayMs: 0 },
+  { mbit: 100, delayMs: 0 },
   { mbit: 10, delayMs: 0 },
-  { mbit: 100, delayMs: 5 },
-  { mbit: 1000, delayMs: 40 },
+  { mbit: 0, delayMs: 5 },
+  { mbit: 0, delayMs: 40 },
 ];
 /** Few accounts, since the outcomes of opening them pass the narrow links too. */
-const full = { alone: 100, runs: 1, accounts: 2000 };
+const full = { alone: 30, runs: 3, accounts: 2000 };
 const quick = { alone: 3, runs: 1, accounts: 100 };
 
 export const hostsBenchmark: Benchmark<HostsFlags> = {
@@ -56,11 +59,14 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
       nodes,
       network,
       workloads: [load],
-      sizes: { ...sizes, runs: 1 },
+      sizes,
     })),
   );
   const settings = { ...settingsOf(workload), nodes, ...sizes };
-  session.plan(settings, runs * jobs.reduce((sum, job) => sum + estimatedSeconds(turnsOf(job, session), session), 0));
+  session.plan(
+    settings,
+    jobs.reduce((sum, job) => sum + estimatedSeconds(turnsOf(job, session), session), 0),
+  );
   // The terms of all workloads on one network add up.
   const addTerms = (x: string, run: number, metric: string, count: number): void => {
     const place = rows.findIndex((row) => row.x === x && row.run === run && row.metric === metric);
@@ -74,11 +80,12 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
       value: count + (rows[place]?.value ?? 0),
     };
   };
-  await inTurns(jobs, runs, session, async (job, run) => {
+  // A warm-up over a narrow link takes minutes, so each cluster has all its runs in a row.
+  await inTurns(jobs, 1, session, async (job, run) => {
     const x = networkName(job.network);
-    session.say(`run ${run} of ${runs}, ${job.name}`);
+    session.say(`measuring ${job.name}`);
     const figures = await measureOnHosts(job, session);
-    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x, run })));
+    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })));
     addTerms(x, run, "elections", figures.elections);
     addTerms(x, run, "planned hand-overs", figures.handOvers);
   });
@@ -93,6 +100,13 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {
   const of = (metric: string, isAlone: boolean) =>
     ofMetric(summary, metric).filter(({ series }) => series.endsWith("one at a time") === isAlone);
-  const panels = [barPanel("Floods", of("rate", false)), barPanel("A command alone, p50", of("latency p50", true))];
-  return [picture("hosts", setup, `How much do slow links cost a cluster of ${settings.nodes} hosts?`, panels)];
+  const panels = [
+    dotPanel("Floods", of("rate", false)),
+    dotPanel("Median latency of a command alone", of("latency p50", true)),
+  ];
+  const heading = {
+    question: `How much do slow links cost a cluster of ${settings.nodes} hosts?`,
+    load: `each row gives the links' bandwidth and one-way delay, each colour a load; ${runsTitle(settings)}`,
+  };
+  return [picture("hosts", setup, heading, panels, 1)];
 }

@@ -67,6 +67,8 @@ const usualRates = 7;
 const saturatedMax = 2;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
 export const warmUpSeconds = 1;
+/** On a logarithmic axis, a smaller change of a latency stays within its dot. */
+const visibleShare = 0.1;
 const seriesName = "open loop";
 const lateMetric = "sent late by the client, p99";
 const unansweredMetric = "unanswered share";
@@ -336,6 +338,8 @@ type Line = {
   /** A count in run files before version 0.7, and a share since. */
   readonly unanswered: Summary | undefined;
   readonly doubts: string;
+  /** Whether the doubts could visibly move a point of a picture. */
+  readonly isDistorted: boolean;
 };
 
 /** `seconds` at each rate are needed only for run files before version 0.7. */
@@ -350,8 +354,10 @@ function linesOf(summary: readonly Summary[], seconds = 1): Line[] {
       const share = find(unansweredMetric, way);
       const count = find("unanswered", answered.series);
       const percent = share?.max ?? (100 * (count?.max ?? 0)) / (Number(answered.x) * seconds);
-      const doubts = doubtsOf(percent, find(lateMetric, answered.series)?.max ?? 0, p99?.max ?? 0);
-      return { way, answered, p50, p99, unanswered: share ?? count, doubts };
+      const lateMs = find(lateMetric, answered.series)?.max ?? 0;
+      const isDistorted = percent > 0 || lateMs >= visibleShare * (p99?.max ?? 0);
+      const doubts = doubtsOf(percent, lateMs, p99?.max ?? 0);
+      return { way, answered, p50, p99, unanswered: share ?? count, doubts, isDistorted };
     });
 }
 
@@ -418,7 +424,12 @@ function pictures(file: RunFile): Picture[] {
     marks: marksOf(percentilePoints(file), false),
   };
   const draw = (name: string, question: string, shown: readonly Line[], ...panels: Panel[]): Picture =>
-    picture(name, setup, [question, loadTitle(settings), ...doubtLines(shown), setup.placed], panels);
+    picture(
+      name,
+      setup,
+      { question, load: `steady rates of ${loadTitle(settings)}`, warnings: doubtLines(shown) },
+      panels,
+    );
   const ways: Panel = {
     x: { title: "offered, commands/s", scale: "log" },
     y,
@@ -456,7 +467,7 @@ function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"]
 
 function doubtLines(lines: readonly Line[]): string[] {
   return lines
-    .filter(({ doubts }) => doubts !== "")
+    .filter(({ doubts, isDistorted }) => isDistorted && doubts !== "")
     .map(({ way, answered: { x, runs }, doubts }) => `${way} at ${x}/s${runs > 1 ? ", worst run" : ""}: ${doubts}.`);
 }
 

@@ -89,9 +89,18 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: "µs", scale: "log" },
     marks: [{ kind: "bar", points: pointsOf(others) }],
   };
-  const runs = `median of ${settings.runs} runs`;
+  const caption = { load: `each task runs alone; median of ${settings.runs} runs`, isPlaced: false };
   return [
-    picture("micro", setup, ["How fast does each engine check signatures?", runs], [engines]),
-    picture("micro-parts", setup, ["How long do the other steps of a command take?", runs], [parts]),
+    picture(
+      "micro",
+      setup,
+      {
+        ...caption,
+        question: "How fast does each engine check signatures?",
+        limit: "Limited by the one thread that checks them.",
+      },
+      [engines],
+    ),
+    picture("micro-parts", setup, { ...caption, question: "How long do the other steps of a command take?" }, [parts]),
   ];
 }

@@ -22,22 +22,34 @@ import { observe } from "./harness/observe.ts";
 import { runOpenLoop } from "./harness/open-loop.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import { warmUp } from "./harness/warm-up.ts";
-import { at, type Driver, demoOf, settingsOf, startDriver, type Workload, workloadOf } from "./harness/workloads.ts";
+import {
+  at,
+  type Driver,
+  demoOf,
+  runsTitle,
+  settingsOf,
+  startDriver,
+  type Workload,
+  workloadOf,
+} from "./harness/workloads.ts";
 import { type Put, put, putAll } from "./peers/etcd-calls.ts";
 import { type EtcdCluster, findEtcd, startEtcdCluster } from "./peers/etcd-cluster.ts";
 import { hasH2load, putByH2load } from "./peers/h2load.ts";
 import { findPostgres, type PostgresCluster, startPostgresCluster } from "./peers/postgres-cluster.ts";
-import { colouredBarPanel, type Picture, picture } from "./report/charts.ts";
+import { dotPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
 
 export type PeersFlags = CommonFlags &
   WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };
 
+/** For `bench all`: `headlineSeconds` replaces `seconds` in the floods that the README shows. */
+type PeersOptions = PeersFlags & { readonly headlineSeconds?: number };
+
 /** Each load lasts for `seconds` in each run, and in each warm-up. */
 const full = { runs: 3, warmUps: 1, rates: [500, 1000], seconds: floodSeconds };
 const quick = { runs: 2, warmUps: 0, rates: [100], seconds: 0.5 };
-type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[] };
+type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[]; readonly headlineSeconds?: number };
 
 const members = 4;
 const byH2load = "etcd by h2load";
@@ -51,6 +63,7 @@ type PeerLoad = Load & {
   readonly driver: Driver;
   readonly bytes: number;
   readonly rate?: number;
+  readonly isHeadline?: boolean;
   /** Replaces the cluster that runs contracts. */
   readonly juno?: BenchCluster;
 };
@@ -65,7 +78,7 @@ type Systems = {
   readonly postgres: PostgresCluster | undefined;
 };
 
-export const peersBenchmark: Benchmark<PeersFlags> = {
+export const peersBenchmark: Benchmark<PeersOptions> = {
   name: "peers",
   headline: /^(rate|latency p50)$/,
   measure,
@@ -79,7 +92,7 @@ export async function peers(context: Context, flags: PeersFlags): Promise<void> 
   else fail(context, exitCodes.usage, `peers: ${etcd.reason}`);
 }
 
-async function measure(flags: PeersFlags, session: Session): Promise<Measured | undefined> {
+async function measure(flags: PeersOptions, session: Session): Promise<Measured | undefined> {
   const version = findEtcd();
   if (!version.ok) {
     session.say(`peers: skipped, since ${version.reason}`);
@@ -96,6 +109,7 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
     runs: flags.runs ?? base.runs,
     seconds: flags.seconds ?? base.seconds,
     rates: flags.rates ?? base.rates,
+    ...(flags.headlineSeconds && { headlineSeconds: flags.headlineSeconds }),
   };
   const { engine, signal } = session;
   const { keys } = workloadOf({ ...flags, workload: "money" });
@@ -192,7 +206,13 @@ async function loadsOf(
   const loads: PeerLoad[] = [];
   if (workload.name === "money") {
     const { length } = payloadOf(transferCall({ owners: [at(senders, 0).owner], count: workload.accounts }, 0, random));
-    loads.push({ ...each, name: `std/money, ${keys} clients`, driver: await driverOf(workload), bytes: length });
+    loads.push({
+      ...each,
+      name: `std/money, ${keys} clients`,
+      driver: await driverOf(workload),
+      bytes: length,
+      isHeadline: true,
+    });
   }
   if (workload.name === "demo" || andDemo)
     loads.push({ ...each, name: `demo, ${keys} clients`, driver: await driverOf(demoOf(keys)), bytes });
@@ -201,7 +221,7 @@ async function loadsOf(
   // 128 puts are the most that etcd takes in a transaction by default.
   return [
     ...loads,
-    { ...one, name: "demo, one client, 256 requests in flight", open: 256, perMessage: 1 },
+    { ...one, name: "demo, one client, 256 requests in flight", open: 256, perMessage: 1, isHeadline: true },
     { ...one, name: "demo, one client, batches of 128", open: 32, perMessage: 128 },
     { ...one, name: "demo, one at a time", open: 1, perMessage: 1 },
   ];
@@ -232,9 +252,11 @@ async function measureInTurn(
       const names: (keyof typeof measures)[] = ["Juno", "etcd"];
       if (withH2load && run > 0 && perMessage === 1 && rate === undefined) names.push(byH2load);
       if (systems.postgres !== undefined) names.push("PostgreSQL");
+      const isLong = load.isHeadline && rate === undefined && run > 0;
+      const seconds = (isLong ? sizes.headlineSeconds : undefined) ?? sizes.seconds;
       const figures = new Map<string, readonly Figure[]>();
       for (const name of session.random.shuffled(names))
-        figures.set(name, await measures[name](systems, load, sizes.seconds));
+        figures.set(name, await measures[name](systems, load, seconds));
       if (run > 0) rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
     }
     bar(warmUps + run);
@@ -355,32 +377,16 @@ export function nextPut(bytes: number): Put {
   return { key: String(lastKey).padStart(keyLength, "0"), value: "v".repeat(bytes - keyLength) };
 }
 
-function pictures({ setup, summary }: RunFile): Picture[] {
-  const all = [...new Set(summary.map(({ x }) => x))];
-  const steady = all.filter((x) => String(x).includes(steadyMark));
-  const loads = all.filter((x) => !steady.includes(x));
-  // Colours follow the order of the bars, so the system that only one panel has comes last.
-  const ordered = summary.toSorted((a, b) => Number(a.series.endsWith("h2load")) - Number(b.series.endsWith("h2load")));
-  const panel = (title: string, metric: string, shown: readonly Row["x"][]) =>
-    colouredBarPanel(
-      title,
-      shown.flatMap((load) => ofMetric(ordered, metric).filter(({ x }) => x === load)),
-    );
-  const floods = loads.filter((x) => !String(x).endsWith("one at a time"));
-  const rates = panel("Throughput, on a logarithmic axis", "rate", loads);
-  const panels = [
-    { ...rates, y: { ...rates.y, scale: "log" as const } },
-    panel("Processor time of all members", "CPU of all members", floods),
-  ];
-  if (steady.length > 0) panels.push(panel("Median latency at a steady rate", "latency p50", steady));
-  const title = "How does Juno compare with systems that tolerate only crashes?";
+function pictures({ setup, settings, summary }: RunFile): Picture[] {
+  const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
+  const heading = {
+    question: "How does Juno compare with systems that tolerate only crashes?",
+    load: `each system gets the same floods in turn; ${runsTitle({ runs: settings.runs ?? 1 })}. The limits are Juno's`,
+  };
   return [
-    picture(
-      "peers",
-      setup,
-      [title, `${setup.placed}. The limits and conditions below are Juno's.`],
-      panels.map((one) => ({ ...one, width: 420 })),
-      1,
-    ),
+    {
+      ...picture("peers", setup, heading, [dotPanel("", rates)]),
+      labelOf: (name) => `"${name.replace("Juno, ", "")}"`,
+    },
   ];
 }

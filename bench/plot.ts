@@ -14,7 +14,6 @@ import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
 import { type Benchmark, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
-import { setupLine } from "./harness/setup.ts";
 import { at, workloadTitle } from "./harness/workloads.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
@@ -26,15 +25,17 @@ import { recoveryBenchmark } from "./recovery.ts";
 import {
   barPanel,
   headingOf,
+  machineLine,
   type Panel,
   type Picture,
   picture,
   pointsOf,
   titleOf,
-  whiskersLine,
+  whiskersText,
 } from "./report/charts.ts";
+import { limitLine } from "./report/findings.ts";
 import type { RunFile } from "./report/run-file.ts";
-import { captionOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
+import { captionWarningsOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
 import { labelled, type Summary } from "./report/series.ts";
 import { scalingBenchmark } from "./scaling.ts";
 import { throughputBenchmark } from "./throughput.ts";
@@ -140,7 +141,15 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
   const isLong = differences.some(({ length }) => length > labelCharactersMax);
   const labels = isLong ? runs.map((_, i) => `run ${i + 1}`) : differences;
   const key = isLong ? differences.map((text, i) => `${labels[i]}: ${text}`) : [];
-  const captions = runs.flatMap((run, i) => captionOf(run).map((line) => `${labels[i]}: ${line}`));
+  // Runs that agree in a line share it.
+  const lineOf = (textOf: (run: RunFile) => string): string => {
+    const texts = runs.map(textOf);
+    if (new Set(texts).size === 1) return at(texts, 0);
+    return texts
+      .map((text, i) => text && `${labels[i]}: ${text}`)
+      .filter(Boolean)
+      .join(" ");
+  };
   const other = runs.find(({ benchmark }) => benchmark !== first.benchmark);
   if (other !== undefined)
     throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
@@ -154,28 +163,31 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
   const { spec } =
     nodes === "swept"
       ? at(pictures({ ...first, summary, samples: [] }), 0)
-      : picture("plot", first.setup, "", panels, 2);
-  const details = runs.flatMap((run) => [...loadLinesOf(run), run.setup.placed, setupLine(run.setup)]);
+      : picture("plot", first.setup, { question: "", load: "" }, panels, 2);
   return {
     name: "plot",
     spec: {
       ...spec,
       title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [
         ...key,
-        ...captions,
-        ...new Set(details),
-        whiskersLine,
+        lineOf(loadOf),
+        `${lineOf(({ setup }) => machineLine(setup))} ${whiskersText}`,
+        lineOf((run) => limitLine(run)),
+        lineOf((run) => [...captionWarningsOf(run), ...(ownHeadingOf(run)?.warnings ?? [])].join(" ")),
       ]),
     },
   };
 }
 
-/** The load as the run's own picture describes it. */
-function loadLinesOf(run: RunFile): string[] {
+function ownHeadingOf(run: RunFile): ReturnType<typeof headingOf> | undefined {
   const [own] = reportOf(run).pictures(run);
-  const others = [run.setup.placed, whiskersLine, setupLine(run.setup)];
-  const lines = own === undefined ? [] : headingOf(own).details.filter((line) => !others.includes(line));
-  return lines.length === 0 && run.settings.workload ? [workloadTitle(run.settings)] : lines;
+  return own && headingOf(own);
+}
+
+/** The load as the run's own picture describes it. */
+function loadOf(run: RunFile): string {
+  const load = ownHeadingOf(run)?.load ?? (run.settings.workload ? workloadTitle(run.settings) : "");
+  return load && `Load: ${load}.`;
 }
 
 /** Lines over a number that was varied; otherwise bars. */

@@ -38,6 +38,8 @@ const replacedMetric = "time until the leader was replaced";
 const warmUpFloods = [{ batched: false, open: 256 }];
 const shortWarmUp = { count: 500 };
 
+const limitText = "Limited by the time that followers need to notice the fault and elect a leader.";
+
 const faultTitles: Readonly<Record<Fault, string>> = {
   kill: "The leader is killed",
   freeze: "The leader freezes",
@@ -311,7 +313,13 @@ function pictures(file: RunFile): Picture[] {
   });
   const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes; the slowest command of every ${settings.binMs} ms`;
   return [
-    picture("recovery", setup, ["How long do commands wait when the leader fails?", load, setup.placed], panels, 1),
+    picture(
+      "recovery",
+      setup,
+      { question: "How long do commands wait when the leader fails?", load, limit: limitText },
+      panels,
+      1,
+    ),
   ];
 }
 
@@ -351,5 +359,5 @@ function throughputPictures({ setup, settings, summary, samples }: RunFile): Pic
   const gapText = gap === undefined ? "" : `: median gap ${Math.round(gap.median)} ms`;
   const title = "How long does the cluster pause when its leader is killed?";
   const load = `${settings.nodes} nodes at ${settings.rate} commands/s${gapText}`;
-  return [picture("recovery", setup, [title, load, setup.placed], panels, 1)];
+  return [picture("recovery", setup, { question: title, load, limit: limitText }, panels, 1)];
 }

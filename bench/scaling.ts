@@ -68,5 +68,12 @@ function pictures(file: RunFile): readonly Picture[] {
       marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(file.summary, `predicted throughput, ${site}`)) }],
     }),
   );
-  return [picture("scaling", file.setup, "Predicted from the costs measured here, for machines of their own", panels)];
+  return [
+    picture(
+      "scaling",
+      file.setup,
+      { question: "How fast would nodes be on machines of their own?", load: "predicted from the costs measured here" },
+      panels,
+    ),
+  ];
 }

@@ -11,7 +11,7 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import { type Panel, type Picture, picture, pointsOf, singlePanel } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric } from "./report/series.ts";
@@ -132,28 +132,44 @@ function pictures(file: RunFile): Picture[] {
   const question = curve
     ? `How does throughput change in a cluster of ${values[0]}?`
     : "How does throughput change with cluster size?";
-  const title = [question, loadTitle(settings), setup.placed] as const;
+  const title = { question, load: `floods of ${loadTitle(settings)}` };
   // Run files before version 0.6 have no ceiling.
   if (ofMetric(summary, ceilingMetric).length === 0) return [picture(benchmark, setup, title, [measured, cost])];
   const panels: Panel[] = [
     {
       ...measured,
-      title: "Throughput; dashed: estimated ceiling",
+      title: "Dashed: estimate with a machine for each node",
       y: { title: "commands/s (logarithmic)", scale: "log" },
       marks: [...measured.marks, { ...line(ceilingMetric), dashed: true }],
     },
     { ...cost, title: "A node's processor time for a command" },
     panel("Leader's bytes for a command", bytesMetric, "bytes to the other nodes"),
   ];
-  const heading = [...title, `Dashed: ${ceilingNote}`] as const;
-  if (!hasOriginalLoad(file)) return [picture(benchmark, setup, heading, panels, 2)];
+  if (!hasOriginalLoad(file)) return [picture(benchmark, setup, title, panels, 2)];
   const original = originalThroughput.filter((figure) => Number(figure.x) <= Math.max(...values));
+  const ours = line("throughput").points.map((point) => ({
+    ...point,
+    series: `this Juno, ${point.series.replace(/ \(.*/, "")}`,
+  }));
+  const theirs = pointsOf(original).map((point) => ({ ...point, series: `${point.series} (${originalSetup})` }));
   const compared: Panel = {
     ...measured,
-    title: "Next to the original Juno, on other hardware",
-    marks: [{ kind: "line", dots: true, points: pointsOf([...ofMetric(summary, "throughput"), ...original]) }],
+    ...singlePanel,
+    marks: [
+      { kind: "line", dots: true, points: ours },
+      { kind: "line", dots: true, dashed: true, points: theirs },
+    ],
   };
-  return [picture(benchmark, setup, [...heading, originalSetup], [compared, ...panels], 2)];
+  return [
+    picture(benchmark, setup, title, [compared]),
+    picture(
+      `${benchmark}-costs`,
+      setup,
+      { ...title, question: "What does a larger cluster cost each node?" },
+      panels,
+      2,
+    ),
+  ];
 }
 
 /** Whether the run is a plain `batch test` and `many test` on one machine, with at least two of the original's cluster sizes. */

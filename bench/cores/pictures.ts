@@ -1,8 +1,8 @@
 /** The pictures of `juno bench cores`: lines on logarithmic axes, or bars if there are only two counts. */
-import { aloneSeries, poolSeries } from "../harness/cores-part.ts";
+import { poolSeries } from "../harness/cores-part.ts";
 import { serialThreads } from "../harness/thread-times.ts";
-import { workloadTitle } from "../harness/workloads.ts";
-import { barPanel, type Panel, type Picture, type Point, picture, pointsOf } from "../report/charts.ts";
+import { runsTitle, workloadTitle } from "../harness/workloads.ts";
+import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "../report/charts.ts";
 import type { RunFile, Settings } from "../report/run-file.ts";
 import { ofMetric, type Summary } from "../report/series.ts";
 import { aboveIdealNotes, ceilingMetric, threadMetric, threadsName, validatorSeries } from "./figures.ts";
@@ -27,7 +27,7 @@ export function pictures(file: RunFile): Picture[] {
   return [
     ...picturesOf({ ...file, summary: others }).map((drawn) => ({
       ...drawn,
-      shows: (name: string) => (drawn.name === "cores" ? !isOfCluster(name) : name.includes("spread")),
+      shows: (name: string) => (drawn.name === "cores-threads" ? name.includes("spread") : !isOfCluster(name)),
     })),
     ...picturesOf({ ...file, summary: cluster }).map((drawn) => ({
       ...drawn,
@@ -44,10 +44,6 @@ function picturesOf(file: RunFile): Picture[] {
   const ceilings = ceilingsOf(summary);
   const varied = String(settings.varied ?? "cores");
   const isBars = countsOf([...rates, ...speedUps]).length <= barCountsMax;
-  const panels = [
-    ...(rates.length === 0 ? [] : [isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings)]),
-    ...(speedUps.length === 0 ? [] : [isBars ? speedUpBars(speedUps) : speedUpLines(speedUps, settings)]),
-  ];
   const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
     barPanel(
       `${series}: ceiling ${rateText(median)}`,
@@ -55,41 +51,47 @@ function picturesOf(file: RunFile): Picture[] {
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
   );
-  const question = `How much do more ${varied} help?`;
-  return [
-    ...(panels.length === 0
-      ? []
-      : [picture("cores", setup, [question, ...loadsOf(file, "rate"), ...aboveIdealNotes(summary)], panels)]),
-    ...(threads.length === 0
-      ? []
-      : [picture("cores-threads", setup, ["Which thread limits a node?", ...loadsOf(file, "ceiling")], threads, 2)]),
-  ];
+  const draw = (name: string, question: string, shown: readonly Summary[], panels: readonly Panel[]): Picture => {
+    const warnings = aboveIdealNotes(speedUps.filter(({ series }) => shown.some((figure) => figure.series === series)));
+    return {
+      ...picture(name, setup, { question, load: loadOf(shown, settings), isPlaced: false, warnings }, panels, 2),
+      labelOf,
+    };
+  };
+  const drawn: Picture[] = [];
+  if (rates.length > 0) {
+    const panel = isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings);
+    drawn.push(draw("cores", `How much do more ${varied} help one node?`, rates, [panel]));
+  }
+  if (speedUps.length > 0) {
+    const panel = isBars ? speedUpBars(speedUps) : speedUpLines(speedUps, settings);
+    drawn.push(
+      draw(rates.length > 0 ? "cores-speed-up" : "cores", `How much do more ${varied} help?`, speedUps, [panel]),
+    );
+  }
+  if (threads.length > 0)
+    drawn.push(draw("cores-threads", "Which thread limits a node?", ofMetric(summary, "ceiling"), threads));
+  return drawn;
 }
 
-/** The lines that describe the series with this metric. */
-function loadsOf({ settings, summary }: RunFile, metric: string): string[] {
-  const has = (matches: (series: string) => boolean): boolean =>
-    ofMetric(summary, metric).some(({ series }) => matches(series));
-  const hasValidator = has((series) => series.startsWith(validatorSeries));
-  // The part `threads`, which gives a cluster's ceiling, keeps its checkpoints.
-  const skipped = settings.checkpoints === "skipped" ? "; no checkpoints" : "";
-  // Before version 0.7, each layout was its own base, and the run file had no such ceiling.
-  const hasCommonBase = hasValidator && metric === "rate" && ofMetric(summary, ceilingMetric).length > 0;
-  const base = hasCommonBase ? " The validator's base is one thread for all actors, with one verifying thread." : "";
+function loadOf(shown: readonly Summary[], settings: Settings): string {
+  const names = shown.map(({ series }) => series);
   return [
-    ...(settings.varied === threadsName
-      ? [`Cores cannot be chosen on this system, so every measurement has all of them.${base}`]
-      : []),
-    ...(hasValidator ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand${skipped}`] : []),
-    ...(has((series) => series === poolSeries)
-      ? [`The ${poolSeries} only checks signatures; ${aloneSeries} do the same, and show what the machine allows.`]
-      : []),
-    ...(has((series) => series.endsWith("batching"))
-      ? [
-          `${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores${metric === "rate" ? skipped : ""}`,
-        ]
-      : []),
-  ];
+    names.some((name) => name.startsWith(validatorSeries)) && `one node is flooded with ${settings.validatorLoad}`,
+    names.includes(poolSeries) && "the pool checks signatures",
+    names.some((name) => name.endsWith("batching")) &&
+      `${settings.nodes} nodes share the cores with their load: ${workloadTitle(settings)}`,
+    settings.varied === threadsName && "always on all cores",
+    !names.includes(poolSeries) && runsTitle(settings),
+  ]
+    .filter(Boolean)
+    .join("; ");
+}
+
+function labelOf(measurement: string): string {
+  const [series = "", cores] = measurement.split(", cores=");
+  if (cores === undefined) return measurement;
+  return `${layoutTitles[series] ?? series} on ${cores} ${cores === "1" ? "core" : "cores"}`;
 }
 
 /** Of each layout. Run files before version 0.7 have only that of `spread`, from its threads' times. */
@@ -156,6 +158,7 @@ function linePanel(
     { kind: "label", align: "right", points: border.slice(0, 1) },
   ];
   return {
+    ...singlePanel,
     title,
     x: { title: String(varied), scale: "log", values: counts },
     y: { title: unit, scale: "log", min, max, values: ticksBetween(min, max) },
@@ -180,7 +183,11 @@ function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Pane
       .filter((ceiling) => ceiling.series === series)
       .map((ceiling) => ({ ...barOf(ceiling, "estimated ceiling"), isEstimate: true })),
   ]);
-  return barsPanel("One validator", "commands/s", bars);
+  return barsPanel(
+    ceilings.length > 0 ? "Pale: what the busiest thread would allow with enough cores" : "",
+    "commands/s",
+    bars,
+  );
 }
 
 function speedUpBars(speedUps: readonly Summary[]): Panel {
@@ -196,7 +203,7 @@ function speedUpBars(speedUps: readonly Summary[]): Panel {
 
 function barsPanel(title: string, unit: string, points: readonly Point[]): Panel {
   const axis = { title: unit };
-  return { title, width: 240, height: 26 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
+  return { title, width: 440, height: 26 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
 }
 
 function barOf(figure: Summary, detail: string): Point {

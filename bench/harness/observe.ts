@@ -58,7 +58,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     thread: at(threads, 0).ms / ms,
     disk: Math.max(...spans.map((span) => span.syncMs)) / ms,
     relays,
-    link: cluster.mbit === undefined ? 0 : (8 * sentBytes) / (1000 * cluster.mbit * ms),
+    link: cluster.mbit ? (8 * sentBytes) / (1000 * cluster.mbit * ms) : 0,
   };
   const gatewayUs = (cluster.gatewayUs?.() ?? 0) - gatewayBeforeUs;
   const otherPrograms = otherProgramsSince((figures.cpuUsPerCommand * figures.commands + gatewayUs) / 1000);

@@ -74,13 +74,17 @@ export function readSetup(engine: EngineName, seed: number): Setup {
   };
 }
 
-/** Which cores nodes and client share, with a warning if they are few. */
+/** Which cores nodes and client share. */
 export function placement(cores: number): string {
-  const where = `all nodes and the client on ${cores === 1 ? "one core" : `the same ${cores} cores`}`;
-  return cores < 8 ? `${where}: not a scaling result` : where;
+  return `all nodes and the client share ${cores === 1 ? "one core" : `${cores} cores`}`;
 }
 
-/** The setup in one line, for a picture's subtitle. */
+/** Run files before version 0.7 have other words for the same placement. */
+export function placementOf({ placed, cores }: Setup): string {
+  return placed.startsWith("all nodes and the client on ") ? placement(cores) : placed;
+}
+
+/** The setup in one line. */
 export function setupLine({ cpu, cores, node, engine, commit, dirty, juno }: Setup): string {
   return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}${commitText({ commit, dirty })}`;
 }

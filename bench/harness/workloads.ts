@@ -137,24 +137,24 @@ export function workloadTitle({ workload = "demo", keys = 1, accounts }: Setting
 
 /** The workload, and the choices that all series of a run share. */
 export function loadTitle(settings: Settings): string {
-  const single = [
-    "generators",
-    "nodes",
-    "down",
-    "payload",
-    "open",
-    "batch",
-    "delay",
-    "seconds",
-    "commands",
-    "runs",
-  ].filter((name) => typeof settings[name] === "number");
+  const single = ["generators", "down", "payload", "open", "batch", "delay"].filter(
+    (name) => typeof settings[name] === "number",
+  );
   const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
   const inFlight =
     settings.inFlight === undefined ? [] : [`up to ${settings.inFlight.toLocaleString("en")} commands in flight`];
-  return [workloadTitle(settings), ...inFlight, ...single.map((name) => `${name}=${settings[name]}`), ...set].join(
-    ", ",
-  );
+  const { nodes } = settings;
+  const target = typeof nodes === "number" ? `, on ${nodes} ${nodes === 1 ? "node" : "nodes"}` : "";
+  const choices = [...inFlight, ...single.map((name) => `${name}=${settings[name]}`), ...set];
+  return `${[workloadTitle(settings) + target, ...choices].join(", ")}; ${runsTitle(settings)}`;
+}
+
+/** Such as `3 runs of 10 s`. */
+export function runsTitle({ runs = 1, seconds, commands }: Settings): string {
+  const extent = [seconds && `${seconds} s`, commands && `${commands.toLocaleString("en")} commands`]
+    .filter(Boolean)
+    .join(" or ");
+  return `${runs} ${runs === 1 ? "run" : "runs"}${extent && ` of ${extent}`}`;
 }
 
 /** What `startDriver` leaves in a ledger. */

@@ -53,8 +53,8 @@ export function stagePictures({ setup, settings, summary }: RunFile): Picture[] 
     ...(sustained.length > 0 ? [panelOf("At the sustained rates", "ms from when due", sustained)] : []),
     panelOf("Shares at all rates", "% of the measured median", bars.map(inPercent)),
   ];
-  const lines = [loadTitle(settings), setup.placed, `Black marks are the measured medians; ${stagesNote}`];
-  const { name, spec } = picture("latency-stages", setup, ["Where does a command's time go?", ...lines], [], 1);
+  const load = `${loadTitle(settings)}. Black marks are the measured medians`;
+  const { name, spec } = picture("latency-stages", setup, { question: "Where does a command's time go?", load }, [], 1);
   // Vega-Lite's compiler reports what it cannot draw.
   const stacked = { ...spec, concat, resolve: { scale: { color: "shared" } } } as Picture["spec"];
   return [{ name, spec: stacked, shows: (measurement) => !measurement.includes("gateway") }];

@@ -14,7 +14,7 @@ import type { Workload } from "../harness/workloads.ts";
 import type { Row } from "../report/series.ts";
 import { bridgeAddress, makeHosts } from "./network-namespace.ts";
 
-/** The rate of each node's link in each direction, and the time one way between any two nodes or clients. */
+/** The rate of each node's link in each direction (0 is unlimited), and the time one way between any two nodes or clients. */
 export type Network = { readonly mbit: number; readonly delayMs: number };
 
 export type HostsJob = {
@@ -49,7 +49,7 @@ export async function measureOnHosts(
 }
 
 export function networkName({ mbit, delayMs }: Network): string {
-  return `${mbit} Mbit/s, ${delayMs} ms`;
+  return `${mbit === 0 ? "unlimited" : `${mbit} Mbit/s`}, ${delayMs} ms`;
 }
 
 /** A cluster for each workload. Without a warm-up in `sizes`, it warms up until it is steady. */

@@ -1,6 +1,6 @@
 /** The pictures that benchmarks draw, as Vega-Lite specifications that contain their data. */
 import type { TopLevelSpec } from "vega-lite";
-import { type Setup, setupLine } from "../harness/setup.ts";
+import { commitText, placementOf, type Setup } from "../harness/setup.ts";
 import type { Row, Summary } from "./series.ts";
 
 /** `name` is the file's name without its extension. */
@@ -9,6 +9,8 @@ export type Picture = {
   readonly spec: TopLevelSpec;
   /** Whether the caption covers the measurement or cluster of this name. By default it covers all. */
   readonly shows?: (name: string) => boolean;
+  /** The caption's words for the measurement of this name. */
+  readonly labelOf?: (name: string) => string;
 };
 
 type Axis = {
@@ -54,6 +56,8 @@ type Mark =
   | { readonly kind: "guide"; readonly points: readonly Point[] }
   /** The name of each point's series, above the point. It starts or ends there. */
   | { readonly kind: "label"; readonly points: readonly Point[]; readonly align: "left" | "right" }
+  /** A row for each x, with a dot for each series. */
+  | { readonly kind: "dots"; readonly points: readonly Point[] }
   /** Horizontal bars, one for each series; dots on a logarithmic axis. */
   | { readonly kind: "bar"; readonly points: readonly Point[] };
 
@@ -63,10 +67,24 @@ const panelHeight = 260;
 /** Okabe and Ito's colours, which colour-blind readers can distinguish. */
 const colours = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#8C6D31"];
 
-/** A question, and the lines below it that say what was measured. A title alone gets the line that says where nodes and client ran. */
-type Heading = string | readonly [question: string, ...details: string[]];
+/** A panel that is alone in its picture is as wide as the caption. */
+export const singlePanel = { title: "", width: 640, height: 300 } as const;
+/** The width of two panels. */
+export const lineCharactersMax = 136;
 
-/** Panels side by side, or in rows of `columns`; the machine and the commit end the subtitle. */
+type Heading = {
+  readonly question: string;
+  readonly load: string;
+  /** False if no cluster ran, or the cores varied. The caption then does not say where nodes and client ran. */
+  readonly isPlaced?: boolean;
+  /** Replaces the limit that the run has observed. */
+  readonly limit?: string;
+  readonly warnings?: readonly string[];
+};
+
+type Caption = Heading & { readonly machine: string };
+
+/** Panels side by side, or in rows of `columns`. */
 export function picture(
   name: string,
   setup: Setup,
@@ -74,12 +92,12 @@ export function picture(
   panels: readonly Panel[],
   columns: number = panels.length,
 ): Picture {
-  const [text, ...lines] = typeof heading === "string" ? [heading, setup.placed] : heading;
-  const details = [...lines, ...(panels.some(hasWhiskers) ? [whiskersLine] : []), setupLine(setup)];
+  const machine = machineLine(setup, heading.isPlaced);
+  const caption = { ...heading, machine: panels.some(hasWhiskers) ? `${machine} ${whiskersText}` : machine };
   const spec = {
     $schema: "https://vega.github.io/schema/vega-lite/v6.json",
-    title: titleOf(text, details),
-    usermeta: { text, details },
+    title: captionTitle(caption),
+    usermeta: caption,
     background: "white",
     padding: 12,
     columns,
@@ -99,27 +117,57 @@ export function picture(
   return { name, spec: spec as TopLevelSpec };
 }
 
-export const whiskersLine = "Figures are medians. Whiskers span the least and the greatest run.";
+export const whiskersText = "Whiskers span all runs.";
+
+export function machineLine(setup: Setup, isPlaced = true): string {
+  const place = isPlaced ? placementOf(setup) : `a machine with ${setup.cores} ${setup.cores === 1 ? "core" : "cores"}`;
+  return sentence(
+    `${place}: ${setup.cpu}, ${setup.commit === "unknown" ? `Juno ${setup.juno}, ` : ""}${commitText(setup)}`,
+  );
+}
+
+function sentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}${text.endsWith(".") ? "" : "."}`;
+}
 
 function hasWhiskers({ marks }: Panel): boolean {
   return marks.some(({ points }) => points.some(({ min, max }) => min !== max));
 }
 
 /** The title and the lines below it, as `picture` wrote them. */
-export function headingOf({ spec }: Pick<Picture, "spec">): { text: string; details: string[] } {
+export function headingOf({ spec }: Pick<Picture, "spec">): Caption {
   return Object(spec.usermeta);
 }
 
-/** Adds lines after the first one of the subtitle, which names the load. */
-export function annotated({ name, spec }: Picture, lines: readonly string[], isIncomplete: boolean): Picture {
-  const { text, details } = headingOf({ spec });
-  const title = titleOf(isIncomplete ? `${text} (incomplete)` : text, details.toSpliced(1, 0, ...lines));
+/** Adds the run's limit and warnings to the caption. */
+export function annotated(
+  { name, spec }: Picture,
+  limit: string,
+  warnings: readonly string[],
+  isIncomplete: boolean,
+): Picture {
+  const own = headingOf({ spec });
+  const question = isIncomplete ? `${own.question} (incomplete)` : own.question;
+  const title = captionTitle({ limit, ...own, question, warnings: [...warnings, ...(own.warnings ?? [])] });
   return { name, spec: { ...spec, title } };
 }
 
-/** Long lines are wrapped to the width of two panels. */
+/** A line each for load, machine and limit, and one for all warnings. */
+function captionTitle({
+  question,
+  load,
+  machine,
+  limit = "",
+  warnings = [],
+}: Caption): NonNullable<TopLevelSpec["title"]> {
+  const warning = warnings.length === 0 ? "" : `Warning: ${warnings.join(" ")}`;
+  return titleOf(question, [sentence(load), machine, limit, warning]);
+}
+
+/** Wraps long lines, and leaves out empty ones. */
 export function titleOf(text: string, lines: readonly string[]): NonNullable<TopLevelSpec["title"]> {
-  const subtitle = lines.flatMap((line) => line.match(/\S.{0,135}(?= |$)|\S+/g) ?? []);
+  const piece = new RegExp(`\\S.{0,${lineCharactersMax - 1}}(?= |$)|\\S+`, "g");
+  const subtitle = lines.flatMap((line) => line.match(piece) ?? []);
   return { text, subtitle, anchor: "start", fontSize: 16, offset: 14 };
 }
 
@@ -139,11 +187,11 @@ export function barPanel(
   return { title, width: 260, height: 22 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
 }
 
-/** The same, with a colour for each series. */
-export function colouredBarPanel(title: string, summaries: readonly Summary[]): Panel {
-  const panel = barPanel(title, summaries);
-  const points = (panel.marks[0]?.points ?? []).map((point, i) => ({ ...point, group: summaries[i]?.series ?? "" }));
-  return { ...panel, marks: [{ kind: "bar", points }] };
+/** A row for each x and a colour for each series, on a logarithmic axis. */
+export function dotPanel(title: string, summaries: readonly Summary[]): Panel {
+  const axis = { title: `${summaries[0]?.unit ?? ""} (logarithmic)`, scale: "log" } as const;
+  const height = 48 * new Set(summaries.map(({ x }) => x)).size;
+  return { title, width: 520, height, x: axis, y: axis, marks: [{ kind: "dots", points: pointsOf(summaries) }] };
 }
 
 /** Each row as a point. */
@@ -157,10 +205,27 @@ function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, mark
     ({ kind, points }) => kind === "line" && new Set(points.map(({ series }) => series)).size > 1,
   );
   const layer = marks.flatMap((mark) => layersOf(mark, x, y, hasLegend));
-  return { title: { text: title, fontSize: 13, anchor: "start", frame: "group" }, width, height, layer };
+  return {
+    ...(title && { title: { text: title, fontSize: 13, anchor: "start", frame: "group" } }),
+    width,
+    height,
+    layer,
+  };
+}
+
+function dotLayers(points: readonly Point[], axis: Axis): object[] {
+  const data = { values: points };
+  const series = { field: "series", type: "nominal", sort: null };
+  const rows = { title: null, labelLimit: 520, grid: true, tickBand: "extent" };
+  const place = { y: { field: "x", type: "nominal", sort: null, axis: rows }, yOffset: series, color: series };
+  return [
+    { data, mark: { type: "point", filled: true, size: 70, opacity: 1 }, encoding: { ...place, x: encode("y", axis) } },
+    { data, mark: { type: "rule" }, encoding: { ...place, x: encode("min", axis), x2: { field: "max" } } },
+  ];
 }
 
 function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
+  if (mark.kind === "dots") return dotLayers(mark.points, y);
   const data = { values: mark.points };
   const columns = mark.points.some(({ series }) => series.length > 24) ? 1 : 2;
   const color = { field: "series", type: "nominal", sort: null, legend: hasLegend ? { columns } : null };

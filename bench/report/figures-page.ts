@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setupLine } from "../harness/setup.ts";
+import { placementOf, setupLine } from "../harness/setup.ts";
 import { findingsOf } from "./findings.ts";
 import { shown } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
@@ -50,7 +50,7 @@ function section(file: RunFile): string {
   const { benchmark, setup, settings, summary, notes, errors } = file;
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(", ")}`);
   const facts = [
-    `${setup.startedAt.slice(0, 10)}; ${setupLine(setup)}; load before ${setup.load}; ${setup.placed}.`,
+    `${setup.startedAt.slice(0, 10)}; ${setupLine(setup)}; load before ${setup.load}; ${placementOf(setup)}.`,
     `Settings: ${asked.join("; ")}.`,
   ];
   const warnings = errors.map((error) => `**Incomplete: ${error}**`);

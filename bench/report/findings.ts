@@ -1,6 +1,7 @@
-/** The sentences that say under which conditions a run was measured, and what limited it. Output and pictures show the same ones. */
+/** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
 import type { Observation, Usage } from "../harness/journal.ts";
 import { inMemoryMark } from "../harness/storage.ts";
+import { lineCharactersMax } from "./charts.ts";
 import type { RunFile } from "./run-file.ts";
 import { spreadOf } from "./series.ts";
 
@@ -11,6 +12,8 @@ const diskShare = 0.5;
 /** The leader's link also carries answers and packet headers, which are not counted, and a node may lead for only part of a run. */
 const linkShare = 0.3;
 const driftMax = 0.15;
+/** The usual level of significance. */
+const driftChanceMax = 0.05;
 const otherProgramsMax = 0.2;
 const namesMax = 6;
 
@@ -31,11 +34,37 @@ export function drifts(costs: readonly number[]): boolean {
   return directions.size === 1 && Math.min(...costs) < (1 - driftMax) * Math.max(...costs);
 }
 
+/**
+ * The series whose drift is not noise. Three noisy runs rise or fall in a row in a third of all series. So a drift counts if more series
+ * share its direction than chance explains, or if the cost has doubled or halved.
+ */
+export function driftingSeries(costsByName: ReadonlyMap<string, readonly number[]>): string[] {
+  const drifting = [...costsByName].filter(([, costs]) => drifts(costs));
+  const byDirection = Map.groupBy(drifting, ([, costs]) => costs[0] === Math.min(...costs));
+  return [...byDirection.values()].flatMap((group) => {
+    const orders = Math.min(...group.map(([, costs]) => costs.reduce((product, _, i) => product * (i + 1), 1)));
+    const isSignificant = 2 * binomialTail(group.length, costsByName.size, 1 / orders) < driftChanceMax;
+    return group
+      .filter(([, costs]) => isSignificant || Math.max(...costs) >= 2 * Math.min(...costs))
+      .map(([name]) => name);
+  });
+}
+
+/** The chance of at least `successes` in independent trials. */
+function binomialTail(successes: number, trials: number, chance: number): number {
+  let tail = 1;
+  let term = (1 - chance) ** trials;
+  for (let count = 0; count < successes; count++) {
+    tail -= term;
+    term *= ((trials - count) / (count + 1)) * (chance / (1 - chance));
+  }
+  return tail;
+}
+
 export function findingsOf(file: RunFile): string[] {
-  const groups = Map.groupBy(file.conditions?.observations ?? [], ({ name }) => name);
   const facts = Object.entries(factsOf(file)).filter(([, text]) => text !== undefined);
   return [
-    ...limitLines(groups, file.setup),
+    ...limitLines(file),
     ...(facts.length > 0 ? [`Conditions: ${facts.map(([name, text]) => `${name} ${text}`).join("; ")}.`] : []),
     ...warningsOf(file),
   ];
@@ -79,9 +108,9 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
     observations.filter(({ load }) => load === "flood"),
     ({ name }) => name,
   );
-  const drifting = [...floods]
-    .filter(([, runs]) => drifts(runs.map((run) => run.cpuUsPerCommand)))
-    .map(([name]) => name);
+  const drifting = driftingSeries(
+    new Map([...floods].map(([name, runs]) => [name, runs.map((run) => run.cpuUsPerCommand)])),
+  );
   if (drifting.length > 0)
     warnings.push(
       `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
@@ -89,7 +118,12 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
   const withoutGateway = observations.filter(
     ({ name, isGatewayDeducted }) => isGatewayDeducted || !/(^|, )gateway( with keys)?$/.test(name),
   );
-  const others = Math.max(...[...withoutGateway, ...clusters].map(({ otherPrograms = 0 }) => otherPrograms));
+  // A minority of disturbed runs cannot move a flood's median outside the range of the others. Steady rates share one name, so each counts.
+  const disturbed = [...floods.values()].filter(
+    (runs) => 2 * runs.filter(({ otherPrograms }) => otherPrograms > otherProgramsMax).length >= runs.length,
+  );
+  const counted = [...disturbed.flat(), ...withoutGateway.filter(({ load }) => load !== "flood"), ...clusters];
+  const others = Math.max(...counted.map(({ otherPrograms = 0 }) => otherPrograms));
   if (others > otherProgramsMax)
     warnings.push(`Other programs used up to ${Math.round(100 * others)} % of the machine.`);
   const machines = setup.hosts?.filter(({ role }) => role.startsWith("node")) ?? [setup];
@@ -100,19 +134,47 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
   return warnings;
 }
 
-function limitLines(groups: ReadonlyMap<string, readonly Observation[]>, setup: RunFile["setup"]): string[] {
+type Limit = { readonly name: string; readonly resource: string; readonly text: string; readonly share: number };
+
+/** The limit of each flood, and of each series of rates that were not all sustained. */
+export function limitsOf({ conditions, setup }: RunFile): Limit[] {
+  const groups = Map.groupBy(conditions?.observations ?? [], ({ name }) => name);
   const limited = [...groups.values()]
     .map((runs) => runs.filter(({ load }) => load !== "sustained"))
     .filter((runs) => runs.length > 0);
-  if (groups.size > 0 && limited.length === 0) return ["No limit was reached: every rate was sustained."];
   // On other systems, a thread's time already includes its waits for the disk.
   const omitsWaits = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
-  const limits = limited.map((runs) => describeLimit(runs, limited, omitsWaits));
+  return limited
+    .map((runs) => describeLimit(runs, limited, omitsWaits))
+    .map((limit) => ({ ...limit, resource: limit.text.replace(/ \(.*/, "") }));
+}
+
+function limitLines(file: RunFile): string[] {
+  const limits = limitsOf(file);
+  const names = new Set(file.conditions?.observations.map(({ name }) => name));
+  if (names.size > 0 && limits.length === 0) return ["No limit was reached: every rate was sustained."];
   return [...Map.groupBy(limits, ({ text }) => text)].map(([text, all]) => {
     const { min, max } = spreadOf(all.map(({ share }) => Math.min(100, Math.round(100 * share))));
-    const where = all.length === groups.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
+    const where = all.length === names.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
     return `Limited by ${text} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
   });
+}
+
+/** For a caption: the most frequent limit, and the exceptions by name if they fit in the line. Empty if nothing was observed. */
+export function limitLine(file: RunFile, labelOf: (name: string) => string = (name) => name): string {
+  const limits = limitsOf(file);
+  const groups = [...Map.groupBy(limits, ({ resource }) => resource)].sort(([, a], [, b]) => b.length - a.length);
+  const lines = limitLines(file);
+  if (lines.length <= 1) return lines.join("");
+  const named = groups.map(([resource, all], i) =>
+    i === 0 ? resource : `with ${all.map(({ name }) => labelOf(name)).join(" or ")}, by ${resource}`,
+  );
+  const line = `Limited by ${named.join("; ")}.`;
+  if (line.length <= lineCharactersMax) return line;
+  const counted = groups.map(
+    ([resource, all], i) => `${resource} in ${all.length}${i === 0 ? ` of ${limits.length} cases` : ""}`,
+  );
+  return `Limited by ${counted.join(", by ")}.`;
 }
 
 /** Small batches keep the cores busy with votes. A sweep shows that: with more messages in flight, a command costs less than half. */

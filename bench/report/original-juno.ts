@@ -9,8 +9,7 @@ const table = [
   { nodes: 20, client: 1179, leader: 2444 },
 ];
 
-export const originalSetup =
-  "Original Juno: as published in 2016, on a MacBook Pro, in bursts of 1,000 commands, without a disk, and timed at the leader.";
+export const originalSetup = "2016, MacBook Pro, no disk";
 
 export const originalThroughput: readonly Summary[] = (["client", "leader"] as const).flatMap((batcher) =>
   table.map(({ nodes, [batcher]: rate }) => ({

@@ -6,7 +6,7 @@ import { installCommand, isInstalled } from "../harness/installation.ts";
 import type { Journal } from "../harness/journal.ts";
 import { annotated, type Picture } from "./charts.ts";
 import { writeFiguresPage } from "./figures-page.ts";
-import { findingsOf } from "./findings.ts";
+import { limitLine, warningsOf } from "./findings.ts";
 import { type RunFile, writeRunFile } from "./run-file.ts";
 import { publishedFolder, publishedPictures } from "./write-pages.ts";
 
@@ -52,12 +52,12 @@ export function writeLogs(folder: string, benchmark: string, logs: Journal["logs
   return path;
 }
 
-/** The lines that a run adds below the title of its pictures. */
-export function captionOf(file: RunFile): string[] {
+/** The warnings that a run adds to the captions of its pictures. */
+export function captionWarningsOf(file: RunFile): string[] {
   return [
-    ...file.errors.map((error) => `Incomplete: ${error.split("\n")[0]?.slice(0, 200)}`),
+    ...file.errors.map((error) => `Incomplete: ${error.split("\n")[0]?.slice(0, 200)}.`),
     ...(file.settings.quick === true ? ["A quick run: not a result."] : []),
-    ...findingsOf(file),
+    ...warningsOf(file),
   ];
 }
 
@@ -73,6 +73,12 @@ function shownBy({ shows }: Picture, file: RunFile): RunFile {
   return { ...file, conditions };
 }
 
+/** The picture with the limit and the warnings of the measurements that it shows. */
+export function captioned(picture: Picture, file: RunFile): Picture {
+  const shown = shownBy(picture, file);
+  return annotated(picture, limitLine(shown, picture.labelOf), captionWarningsOf(shown), file.errors.length > 0);
+}
+
 /** Draws a run's pictures with its caption; returns their paths. */
 export function drawAll(
   folder: string,
@@ -83,7 +89,7 @@ export function drawAll(
   const wanted = pictures(file).filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
   return drawPictures(
     folder,
-    wanted.map((picture) => annotated(picture, captionOf(shownBy(picture, file)), file.errors.length > 0)),
+    wanted.map((picture) => captioned(picture, file)),
     say,
   );
 }

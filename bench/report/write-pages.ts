@@ -13,6 +13,7 @@ import { ownRoot } from "../harness/installation.ts";
 import { commitText, type Setup } from "../harness/setup.ts";
 import { at, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
+import { factsOf, limitsOf } from "./findings.ts";
 import { originalThroughput } from "./original-juno.ts";
 import { shown, shownWithSpread, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
@@ -28,11 +29,15 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   peers: "How does Juno compare with systems that tolerate only crashes?",
   hosts: "How much do slow links cost?",
   cores: "How much do more cores help?",
+  "cores-speed-up": "Speed-up of a node and the pool",
+  "cores-cluster": "Speed-up of a cluster",
   "cores-threads": "Which thread limits a node?",
   throughput: "How does throughput change with cluster size?",
+  "throughput-costs": "Costs by cluster size",
   latency: "How does latency grow with throughput?",
   "latency-gateway": "How much latency does the gateway add?",
   flood: "How do the leader's batches follow the load?",
+  "flood-effects": "Throughput, latency and memory",
   recovery: "How long does a cluster pause when its leader fails?",
   micro: "How fast does each engine check signatures?",
 };
@@ -42,21 +47,18 @@ const captions: Readonly<Record<string, string>> = {
   s: "Seconds",
   ms: "Milliseconds",
   times: "Speed-up",
-  terms: "Elections",
   "1/s": "Signatures a second",
   "commands/s": "Commands a second",
   "transfers/s": "Transfers a second",
   "µs/command": "Microseconds for each command",
 };
 
-const electionsText =
-  "The next table counts the elections since each cluster's start, including its warm-up. The picture counts only the changes of the leader in the measured floods.";
-
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
   cores: { validator: validatorRates },
-  hosts: { elections },
+  hosts: { elections, rates: hostRates },
+  latency: { rates: latencyByRate },
   flood: {
     loads: (file) => variantTable(file, "load", /^(throughput|batch size|latency p50|CPU of all|greatest memory)/),
   },
@@ -81,7 +83,7 @@ export function writePages(folder: string): string[] {
 }
 
 /**
- * Blocks of a run file, joined by ` + `: `setup`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
+ * Blocks of a run file, joined by ` + `: `setup`, `conditions`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
  * `ownBlocks`. A part of `juno bench all` that has no run file yet gives a line that says so.
  */
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
@@ -107,6 +109,7 @@ function readRun(run: string, folder: string): RunFile | undefined {
 function blockOf(file: RunFile, block: string, folder: string): string {
   if (block === "pictures") return pictures(file.benchmark, folder);
   if (block === "setup") return setup(file);
+  if (block === "conditions") return conditions(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "remarks") return remarks(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "medians") return medians(file);
   const writer = ownBlocks[file.benchmark]?.[block];
@@ -128,19 +131,32 @@ function remarks(file: RunFile, named: RunFile | undefined): string {
   return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file, named)].join(" ");
 }
 
+/** The facts that captions leave out: all of them for `named`, and for another run those that differ. */
+function conditions(file: RunFile, named: RunFile | undefined): string {
+  const factTexts = (run: RunFile): string[] =>
+    Object.entries({ Node: run.setup.node.slice(1), engine: run.setup.engine, ...factsOf(run) })
+      .filter(([, text]) => text !== undefined)
+      .map(([name, text]) => `${name} ${text}`);
+  const known = named === undefined || named.benchmark === file.benchmark ? [] : factTexts(named);
+  const facts = factTexts(file).filter((fact) => !known.includes(fact));
+  return facts.length === 0 ? "" : `Conditions: ${facts.join("; ")}.`;
+}
+
 function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
   return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, ${commitText({ commit, dirty })}.`;
 }
 
 function notesOn({ benchmark, settings, errors }: RunFile, named?: RunFile): string[] {
+  const longer = settings.headlineSeconds ? `, and each of the README's floods ${settings.headlineSeconds}` : "";
   const hasOwnDuration = settings.seconds && !settings.commands && settings.seconds !== named?.settings.seconds;
   return [
-    // Each row of `peers` and each column of `hosts` names its own load.
-    ...(settings.workload === undefined || ["peers", "hosts"].includes(benchmark)
+    // Captions name the load.
+    ...(settings.workload === undefined || benchmark in publishedPictures
       ? []
       : [`Load: ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(hasOwnDuration ? [`Each measurement lasted ${settings.seconds} seconds.`] : []),
+    ...(hasOwnDuration ? [`Each measurement lasted ${settings.seconds} seconds${longer}.`] : []),
+    ...(settings.poolSeconds ? [`The pool's lasted ${settings.poolSeconds}.`] : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];
@@ -183,7 +199,8 @@ function systemTitle(system: string): string {
 }
 
 /** Each system's rate; next to those of etcd, Juno's rate over it. */
-function peerRates({ summary }: RunFile): string {
+function peerRates(file: RunFile): string {
+  const { summary } = file;
   const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
   const systems = [...new Set(rates.map(({ series }) => series))];
   const cell = (load: Summary["x"], system: string): string => {
@@ -194,8 +211,12 @@ function peerRates({ summary }: RunFile): string {
   };
   const loads = [...new Set(rates.map(({ x }) => x))];
   return markdownTable([
-    ["commands/s", ...systems.map(systemTitle)],
-    ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
+    ["commands/s", ...systems.map(systemTitle), "Juno's limit"],
+    ...loads.map((load) => [
+      String(load),
+      ...systems.map((system) => cell(load, system)),
+      limitCell(file, `Juno, ${load}`),
+    ]),
   ]);
 }
 
@@ -217,9 +238,45 @@ function peerLatencies({ summary }: RunFile): string {
   ]);
 }
 
+function limitCell(file: RunFile, measurement: string): string {
+  return (
+    limitsOf(file)
+      .find(({ name }) => name === measurement)
+      ?.resource.replace(/^the (machine's |leader's |commands )?/, "") ?? "-"
+  );
+}
+
+function hostRates(file: RunFile): string {
+  const rates = ofMetric(file.summary, "rate");
+  const lines = [...Map.groupBy(rates, ({ x }) => String(x))].map(([links, figures]) => [
+    links,
+    ...figures.map((rate) => `${shownWithSpread(rate)}; ${limitCell(file, `${links}, ${rate.series}`)}`),
+  ]);
+  return markdownTable([["commands/s; limit", ...new Set(rates.map(({ series }) => series))], ...lines]);
+}
+
+function latencyByRate({ summary }: RunFile): string {
+  const latencies = ofMetric(summary, "latency");
+  const lines = ofMetric(summary, "answered").map(({ x, median }) => {
+    const isSaturated = ofMetric(summary, "saturated").some((figure) => figure.x === x && figure.median >= 0.5);
+    return [
+      x.toLocaleString("en"),
+      `${shown(median)}${isSaturated ? ", **not sustained**" : ""}`,
+      ...latencies.filter((latency) => latency.x === x).map(shownWithSpread),
+    ];
+  });
+  return markdownTable([
+    ["offered/s", "answered/s", ...new Set(latencies.map(({ series }) => `${series} (ms)`))],
+    ...lines,
+  ]);
+}
+
 function elections({ summary }: RunFile): string {
   const counts = ofMetric(summary, "elections");
-  if (counts.some(({ max }) => max > 0)) return `${electionsText}\n\n${metricTable(counts)}`;
+  const places = counts
+    .filter(({ max }) => max > 0)
+    .map(({ x, min, max }) => `${min === max ? max : `${min} to ${max}`} at ${x}`);
+  if (places.length > 0) return `Elections of each cluster, including its warm-up: ${places.join("; ")}.`;
   return counts.length === 0 ? "" : "None of the floods in this table caused an election.";
 }
 

@@ -200,7 +200,7 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
   parameters: {
     flags: {
       nodes: nodesFlag,
-      mbit: countFlag("Megabits a second of each node's link (10, 100 and 1000 in turn)", 1, 10_000),
+      mbit: countFlag("Megabits a second of each node's link (unlimited, 100 and 10 in turn)", 1, 10_000),
       delay: countFlag("Milliseconds one way (0, 5 and 40 in turn)", 0, 200),
       ...extentFlags,
       ...workloadFlags,

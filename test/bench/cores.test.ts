@@ -7,7 +7,6 @@ import { pictures } from "../../bench/cores/pictures.ts";
 import { endingThread } from "../../bench/cores/sizes.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { loadFiguresOf } from "../../bench/harness/keep-open.ts";
-import { at } from "../../bench/harness/workloads.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { ofMetric } from "../../bench/report/series.ts";
@@ -106,7 +105,8 @@ test("nodes beyond the end of a series get no turn, unless the user has named th
 });
 
 async function textsOf(file: RunFile) {
-  const svg = await renderSvg(at(pictures(file), 0).spec);
+  const drawn = pictures(file).filter(({ name }) => name === "cores" || name === "cores-speed-up");
+  const svg = (await Promise.all(drawn.map(({ spec }) => renderSvg(spec)))).join("");
   return { svg, texts: Array.from(svg.matchAll(/<text(?![^>]*opacity="0")[^>]*>([^<]+)</g), ([, text]) => text) };
 }
 

@@ -9,7 +9,7 @@ import type { Observation, Usage } from "../../bench/harness/journal.ts";
 import { isWarm } from "../../bench/harness/warm-up.ts";
 import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { ascend } from "../../bench/latency.ts";
-import { drifts, findingsOf, limitOf } from "../../bench/report/findings.ts";
+import { driftingSeries, drifts, findingsOf, limitLine, limitOf } from "../../bench/report/findings.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
 import { sampleRun } from "./sample-run.ts";
@@ -30,6 +30,28 @@ test("a cluster is warm after enough commands, once their cost has stopped falli
     false,
   ]);
   t.false(drifts([100, 50]));
+});
+
+test("a drift counts if chance does not explain it", (t) => {
+  const countOf = (...all: number[][]) => driftingSeries(new Map(all.map((costs, i) => [String(i), costs]))).length;
+  const falling = [100, 90, 80];
+  const amongTen = (count: number) => Array.from({ length: 10 }, (_, i) => (i < count ? falling : [100, 80, 90]));
+  t.is(countOf(falling), 0);
+  t.is(countOf([100, 95, 90, 85, 80]), 1);
+  t.is(countOf([100, 70, 50]), 1);
+  t.is(countOf(...amongTen(4)), 0);
+  t.is(countOf(...amongTen(5)), 5);
+  t.is(countOf(falling, falling, falling), 3);
+  t.is(countOf(falling, falling, falling.toReversed()), 0);
+});
+
+test("a caption names the exceptions to its limit, or counts them if the names are long", (t) => {
+  const run = runOn("ext4", 3, "packed", 16);
+  t.is(limitLine(run), "Limited by the commands in flight; with b, by one thread of a node.");
+  t.is(
+    limitLine(run, (name) => name.repeat(100)),
+    "Limited by the commands in flight in 1 of 2 cases, by one thread of a node in 1.",
+  );
 });
 
 test("the limit is the exhausted resource", (t) => {

@@ -30,6 +30,17 @@ test("other programs get a warning at steady rates and in a recovery, but the ga
   }
 });
 
+test("other programs get a warning once they can move the median of a flood", (t) => {
+  const warningsWith = (...shares: number[]) => {
+    const flood = at(published("flood").conditions?.observations ?? [], 0);
+    const observations = shares.map((otherPrograms) => ({ ...flood, otherPrograms }));
+    return warningsOf(sampleRun("flood", { conditions: { clusters: [], warmUps: [], observations } }));
+  };
+  t.deepEqual(warningsWith(0.1, 0.5, 0.2), []);
+  for (const shares of [[0.5], [0.1, 0.5], [0.1, 0.5, 0.21]])
+    t.deepEqual(warningsWith(...shares), ["Other programs used up to 50 % of the machine."]);
+});
+
 test("a slow answer before the fault is not the longest wait", (t) => {
   const answers = [
     { dueMs: 0, answeredMs: 1122 },
@@ -83,7 +94,7 @@ test("a comparison says which run had changes", (t) => {
 test("a picture of several runs names the load as that of one run does", (t) => {
   for (const benchmark of [floodBenchmark, recoveryBenchmark]) {
     const run = published(benchmark.name);
-    const [load = ""] = headingOf(at(benchmark.pictures(run), 0)).details;
+    const { load } = headingOf(at(benchmark.pictures(run), 0));
     t.regex(load, /nodes=4|4 nodes/);
     t.true(
       Object(jointPicture([run, run]).spec.title)

@@ -36,7 +36,10 @@ test("the pages show every published picture and every part of bench all", (t) =
     [],
     "each says if it is from another machine or commit",
   );
-  t.regex(readFileSync(pages[1] ?? "", "utf8"), new RegExp(`<!-- figures: ${publishedParts[0]} setup -->`));
+  t.regex(
+    readFileSync(pages[1] ?? "", "utf8"),
+    new RegExp(`<!-- figures: ${publishedParts[0]} setup \\+ conditions -->`),
+  );
 });
 
 test("a quick run and a failed group are marked; a part without a run says so", (t) => {
@@ -80,10 +83,25 @@ test("pages show no table of zeros and no range of one run, and leave out what a
   t.is(writeBlock("hosts", "medians", folder), "| figure | value |\n|---|---|\n| elections, links slow | 0 |");
   const rows = [row, { ...row, run: 2, value: 2 }];
   writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
-  t.regex(writeBlock("hosts", "elections", folder), /^\| slow \| 1\.00 \(0 to 2\.00\) \|$/m);
+  t.regex(writeBlock("hosts", "elections", folder), /: 0 to 2 at slow\.$/);
   t.regex(writeBlock("hosts", "elections", folder), /including its warm-up/);
   t.regex(writeBlock("hosts", "medians", folder), /\| 0 to 2\.00 \|$/);
   t.regex(writeBlock("hosts", "rate + setup", folder), /^Measured .*Incomplete: interrupted/);
+});
+
+test("a rate that was not sustained is marked, next to the answered rate", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const same = { series: "open loop", xName: "offered/s", run: 1, unit: "" };
+  const rows = [500, 900].flatMap((x) => [
+    { ...same, x, metric: "answered", value: 500 },
+    { ...same, x, metric: "saturated", value: Number(x > 500) },
+  ]);
+  writeRunFile(folder, sampleRun("latency", { rows }));
+  t.deepEqual(writeBlock("latency", "rates", folder).split("\n").slice(2), [
+    "| 500 | 500 |",
+    "| 900 | 500, **not sustained** |",
+  ]);
 });
 
 test("blocks are written again, the text around them stays, and a second time changes nothing", (t) => {
@@ -121,7 +139,7 @@ test("blocks are written again, the text around them stays, and a second time ch
 
 test("blocks of any run: its setup, its medians, and one metric by x and series", (t) => {
   t.regex(writeBlock("flood", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
-  t.regex(writeBlock("flood", "medians"), /^\| throughput(, open=256)? \| [\d,]+ commands\/s \|/m);
+  t.regex(writeBlock("flood", "medians"), /^\| throughput(, open=\d+)? \| [\d,]+ commands\/s \|/m);
   t.regex(writeBlock("recovery", "medians"), /^\| longest silence(, kill)? \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
   const table = writeBlock("throughput", "throughput").split("\n");
   t.is(table[2], "| nodes | client batching (batch test) | leader batching (many test) |");

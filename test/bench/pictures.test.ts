@@ -5,13 +5,15 @@ import { gunzipSync } from "node:zlib";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
 import { pictures as coresPictures } from "../../bench/cores/pictures.ts";
+import { floodBenchmark } from "../../bench/flood.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { at } from "../../bench/harness/workloads.ts";
 import { microBenchmark } from "../../bench/micro.ts";
 import { jointPicture, labelsOf } from "../../bench/plot.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
 import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
-import { drawAll } from "../../bench/report/save-run.ts";
+import { captioned, drawAll } from "../../bench/report/save-run.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { throughputBenchmark } from "../../bench/throughput.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -50,7 +52,7 @@ test("the original Juno is drawn only next to its own load", (t) => {
         sampleRun("throughput", { rows, settings: { workload: "demo", keys: 1, ...changes } }),
       ),
     );
-  t.regex(specOf({}), /MacBook Pro.*"original Juno, client batching","x":8,"y":3698/);
+  t.regex(specOf({}), /"original Juno, client batching \(2016, MacBook Pro, no disk\)","x":8,"y":3698/);
   for (const changes of [{ workload: "money" }, { keys: 256 }, { delay: 20 }]) t.notRegex(specOf(changes), /original/);
 });
 
@@ -61,6 +63,21 @@ test("a cluster's speed-up is drawn apart from that of a node", (t) => {
     withCluster.map(({ name }) => name),
     ["cores-cluster"],
   );
+});
+
+test("the README's pictures are single panels with load, machine and limit, and warnings share a fourth line", (t) => {
+  for (const { name, pictures } of [throughputBenchmark, floodBenchmark, { name: "cores", pictures: coresPictures }]) {
+    const run = mustHave(readRun(join(publishedFolder, `${name}.json`)));
+    const drawn = at(pictures(run), 0);
+    t.is(Object(drawn.spec).concat.length, 1, name);
+    const [load, machine, limit, warning] = Object(
+      captioned(drawn, { ...run, errors: ["a", "b"] }).spec.title,
+    ).subtitle;
+    t.regex(load, /transfers/);
+    t.true(machine.includes(run.setup.cpu));
+    t.regex(limit, /^Limited by /);
+    t.regex(warning, /^Warning: Incomplete: a\. Incomplete: b\./);
+  }
 });
 
 test("an axis names the measured values without rounding them", async (t) => {
@@ -162,6 +179,6 @@ test("a run with errors is drawn, and marked", async (t) => {
   await drawAll(folder, throughputBenchmark.pictures, bad);
   t.regex(
     readFileSync(join(folder, "throughput.svg"), "utf8"),
-    /size\? \(incomplete\).*Incomplete: 3 of 5000 .*Whiskers span/,
+    /size\? \(incomplete\).*Whiskers span.*Incomplete: 3 of 5000 /,
   );
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { compareSummaries } from "../../bench/compare.ts";
 import { createRandom } from "../../bench/harness/random.ts";
-import { placement, readSetup, setupLine } from "../../bench/harness/setup.ts";
+import { placement, placementOf, readSetup, setupLine } from "../../bench/harness/setup.ts";
 import { renderTable, shown } from "../../bench/report/result-table.ts";
 import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
@@ -83,10 +83,12 @@ test("the setup has machine, versions and commit", (t) => {
   t.regex(setupLine({ ...setup, commit: "0123456789" }), /engine sodium, commit 0123456789/);
 });
 
-test("a setup with few cores says that it is no scaling result", (t) => {
-  t.is(placement(1), "all nodes and the client on one core: not a scaling result");
-  t.is(placement(2), "all nodes and the client on the same 2 cores: not a scaling result");
-  t.is(placement(64), "all nodes and the client on the same 64 cores");
+test("a setup says which cores are shared, also in an older run file", (t) => {
+  t.is(placement(1), "all nodes and the client share one core");
+  t.is(placement(2), "all nodes and the client share 2 cores");
+  t.is(placement(64), "all nodes and the client share 64 cores");
+  const placed = "all nodes and the client on the same 2 cores: not a scaling result";
+  t.is(placementOf({ ...sampleRun("flood").setup, cores: 2, placed }), placement(2));
 });
 
 test("CSV quotes where necessary, and each line has as many fields as the header", (t) => {

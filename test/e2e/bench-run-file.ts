@@ -35,7 +35,7 @@ function checkSetup(t: ExecutionContext, { setup }: RunFile): void {
   t.is(setup.node, process.version);
   t.regex(setup.commit, /^[0-9a-f]{10}$|^unknown$/);
   t.true(Math.abs(Date.now() - Date.parse(setup.startedAt)) < 600_000, setup.startedAt);
-  t.regex(setup.placed, /^all nodes and the client on /);
+  t.regex(setup.placed, /^all nodes and the client share /);
   t.true(Object.keys(setup.packages).length > 5);
 }
 

@@ -41,8 +41,9 @@ test.serial(
     t.true(rowsOf(rows, "latency p50").every(({ value }) => value >= 60));
     t.regex(
       readFileSync(join(aside, "flood.svg"), "utf8"),
-      /Incomplete: payload=900: load.mjs: a query was refused.*Limited by .*timeoutScale 2/,
+      /Limited by .*Incomplete: payload=900: load.mjs: a query was refused/,
     );
+    t.regex(readFileSync(join(aside, "figures.md"), "utf8"), /^Conditions: .*timeoutScale 2/m);
     t.regex(readFileSync(join(aside, "flood-nodes.log"), "utf8"), /payload=900, node0 <==\n./);
     leftNothing(t, folders);
   },
@@ -117,7 +118,7 @@ test.serial("a workload's wrong syntax and its missing await get one line, and l
 test.serial("without taskset, cores varies verifying threads", async (t) => {
   const line =
     "cores --quick --only validator,threads --workload demo --cores 1 --commands 50 --set threads.layout=single";
-  const { rows, notes } = await measured(t, line, { run: withoutTools });
+  const { rows, notes } = await measured(t, line, { run: withoutTools, pictures: ["cores", "cores-speed-up"] });
   t.like(rowsOf(rows, "rate"), [{ xName: "verifying threads", x: 1 }]);
   t.regex(notes.join(), /varies verifying threads and layouts/);
   t.notRegex(notes.join(), /a cluster's threads/, "a part that was left out gets no note");

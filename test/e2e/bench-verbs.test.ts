@@ -96,7 +96,10 @@ const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
 withMasks("cores (needs taskset)", async (t) => {
   const line = "cores --quick --audit --workload demo --nodes 1 --cores 1 --commands 50 --set threads.layout=spread";
   // As a process, since it changes its own CPU mask.
-  const { rows } = await measured(t, line, { run: runBench, pictures: ["cores", "cores-cluster", "cores-threads"] });
+  const { rows } = await measured(t, line, {
+    run: runBench,
+    pictures: ["cores", "cores-speed-up", "cores-cluster", "cores-threads"],
+  });
   const checkers = ["verifier pool", "independent processes"];
   for (const one of [...checkers, "one validator, spread", "1 nodes, client batching", "1 nodes, leader batching"])
     t.true(oneOf(rows, "rate", one) > 0);
