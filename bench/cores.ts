@@ -7,7 +7,15 @@
 import { availableProcessors } from "../config/available-processors.ts";
 import { type Plan, validatorWorkload, xNameOf } from "./cores/entrants.ts";
 import { clusterInFlight } from "./cores/equal-work.ts";
-import { type AddRates, aboveIdealNotes, baseOf, limitNotes, rowsOf, threadsName } from "./cores/figures.ts";
+import {
+  type AddRates,
+  aboveIdealNotes,
+  baseOf,
+  excessNotes,
+  limitNotes,
+  rowsOf,
+  threadsName,
+} from "./cores/figures.ts";
 import { pictures } from "./cores/pictures.ts";
 import { planOf, scheduleOf } from "./cores/plan.ts";
 import { measurePool } from "./cores/pool.ts";
@@ -98,6 +106,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
       ...parts.map((name) => notes[name]),
       ...results.notes,
       ...limitNotes(results.rows),
+      ...excessNotes(summarize(rates)),
       ...aboveIdealNotes(summarize(rates)),
     ],
   };

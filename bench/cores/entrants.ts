@@ -20,7 +20,15 @@ import { clusterInFlight, equalWorkSettings } from "./equal-work.ts";
 import { type AddRates, ceilingMetric, maskless, threadRows, threadsName, validatorSeries } from "./figures.ts";
 import type { PoolPlan } from "./pool.ts";
 import { endingThread } from "./sizes.ts";
-import { meanOf, mergedObservation, type Slice, sliceCountOf, sliceSecondsMin, slicesOf } from "./slices.ts";
+import {
+  meanOf,
+  mergedFigures,
+  mergedObservation,
+  type Slice,
+  sliceCountOf,
+  sliceSecondsMin,
+  turnOf,
+} from "./slices.ts";
 
 export type Plan = PoolPlan & {
   readonly flags: CoresFlags;
@@ -35,7 +43,7 @@ export type Plan = PoolPlan & {
 
 export type Results = { readonly rows: Row[]; readonly notes: string[]; readonly addRates: AddRates };
 
-type Subject = Pick<Entrant, "name" | "variant" | "use"> & {
+type Subject = Pick<Entrant, "name" | "variant" | "use" | "runsAlone"> & {
   /** By the name of each way of sending. */
   readonly floods: Readonly<Record<string, Flood>>;
   readonly counts: readonly number[];
@@ -54,6 +62,8 @@ type MeasuredSlice = {
   readonly count: number;
   readonly result: Observed;
   readonly seen: Observation;
+  /** Processor time for a command: of the nodes, and of a cluster's clients. */
+  readonly cpuUs: number;
   /** Undefined if the times of threads are not recorded. */
   readonly us: ThreadTimes | undefined;
 };
@@ -67,7 +77,7 @@ const coresPerVerifier = 3;
 
 /** One cluster whose mask alternates, or else one for each number of verifying threads. */
 function entrantsOf(subject: Subject, plan: Plan, results: Results, session: Session): Entrant[] {
-  const { name, variant, use, counts } = subject;
+  const { name, variant, use, counts, runsAlone = false } = subject;
   const floods = Object.values(subject.floods);
   // Without masks, a cluster has one number of threads, so nothing could alternate.
   const rounds = plan.processors === undefined ? 1 : sliceCountOf(plan.extents.measured, subject.sliceSecondsMin);
@@ -82,9 +92,10 @@ function entrantsOf(subject: Subject, plan: Plan, results: Results, session: Ses
       isSkipped: () => threads > series.last,
       measure: (cluster, run) => measureTurn(series, [threads], { cluster, run }, session),
     }));
-  const turnSeconds = counts.reduce((sum, cores) => sum + secondsOn(cores, subject), 0);
+  const { leadIn, slices } = turnOf(counts, { rounds, run: 1 });
+  const turnSeconds = [...leadIn, ...slices].reduce((sum, { count }) => sum + secondsOn(count, subject) / rounds, 0);
   const measure: Entrant["measure"] = (cluster, run) => measureTurn(series, counts, { cluster, run }, session);
-  return [{ name, variant, use, floods, turnSeconds, measure }];
+  return [{ name, variant, use, floods, turnSeconds, runsAlone, measure }];
 }
 
 /** The estimated time of one measurement. A faster node needs more commands signed beforehand. */
@@ -104,12 +115,14 @@ async function measureTurn(
 ): Promise<void> {
   const { plan, rounds } = series;
   const wanted = counts.filter((count) => count <= series.last);
+  const { leadIn, slices } = turnOf(wanted, { rounds, run }, plan.processors);
+  const sliceFloods = Object.values(series.floods).map((flood) => shortened(flood, rounds));
   // A node's work during a pause for signing would count towards a flood, and the machine's speed could change between two that are compared.
   for (const generator of cluster.generators)
-    await generator.prepare?.(wanted.flatMap(() => Object.values(series.floods)));
+    await generator.prepare?.([...leadIn, ...slices].flatMap(() => sliceFloods));
+  for (const slice of leadIn) await measureSlice(series, cluster, slice);
   // The first round of the first run ascends, and finds the end of the series.
   const mayEnd = run === 1 && !plan.areCountsGiven;
-  const slices = slicesOf(mayEnd ? wanted : session.random.shuffled(wanted), rounds, plan.processors);
   const measured: MeasuredSlice[] = [];
   for (const [place, slice] of slices.entries()) {
     if (slice.count > series.last) continue;
@@ -144,14 +157,22 @@ async function measureSlice(series: Series, cluster: SweptCluster, { count, mask
   for (const [sending, flood] of Object.entries(series.floods)) {
     const name = labelled(series.name, sending);
     const journal = createJournal();
-    const shortened = { ...flood, seconds: flood.seconds && flood.seconds / rounds };
+    const cpuBefore = process.cpuUsage();
     const { result, us } = await busiestDuring(pids, () =>
-      observe(observable, shortened, `${name}, ${xNameOf(plan)}=${count}`, journal),
+      observe(observable, shortened(flood, rounds), `${name}, ${xNameOf(plan)}=${count}`, journal),
     );
     const seen = at(journal.observations, 0);
-    measured.push({ series: name, count, result, us: pids.length > 0 ? us : undefined, seen });
+    const { user, system } = process.cpuUsage(cpuBefore);
+    // A validator's feeder may pause the flood to sign, so its time is left out.
+    const clientsUs = series.use.feed === undefined ? (user + system) / result.commands : 0;
+    const cpuUs = result.cpuUsPerCommand + clientsUs;
+    measured.push({ series: name, count, result, cpuUs, us: pids.length > 0 ? us : undefined, seen });
   }
   return measured;
+}
+
+function shortened(flood: Flood, rounds: number): Flood {
+  return { ...flood, seconds: flood.seconds && flood.seconds / rounds };
 }
 
 /** Records the slices of one measurement. Its threads' times count only at the end of the series, where they disturb each other least. */
@@ -165,7 +186,13 @@ function record(
   const mean = (read: (result: Observed) => number): number => meanOf(slices, ({ result }) => read(result));
   const same = { series, xName: xNameOf(plan), x: count, run };
   session.journal.observations.push(mergedObservation(slices.map(({ seen }) => seen)));
-  results.addRates(count, run, [{ series, unit: "commands/s", value: mean((result) => result.commandsPerSecond) }]);
+  const figures = slices.map(({ result, cpuUs }) => ({
+    series,
+    unit: "commands/s",
+    value: result.commandsPerSecond,
+    cpuUs,
+  }));
+  results.addRates(count, run, mergedFigures(figures));
   results.rows.push({ ...same, metric: busyMetric, unit: "%", value: 100 * mean(({ busy }) => busy) });
   if (count !== last) return;
   const ceiling = mean((result) => result.ceiling);
@@ -227,7 +254,8 @@ function clusterSubject(plan: Plan, session: Session, set: readonly string[], in
     spare: [],
     hasThreadRows: false,
     // Its commands in flight take up to a second.
-    sliceSecondsMin: 2 * sliceSecondsMin,
+    sliceSecondsMin: 2.5,
+    runsAlone: true,
   };
 }
 
@@ -250,7 +278,7 @@ export function threadsEntrants(plan: Plan, results: Results, session: Session):
       results.rows.push(...threadRows({ series, run }, us, result.commands));
     }
   };
-  return [{ name, variant, use, floods: Object.values(floods), measure: measureThreads }];
+  return [{ name, variant, use, floods: Object.values(floods), runsAlone: true, measure: measureThreads }];
 }
 
 /** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */

@@ -16,7 +16,9 @@ export const ceilingMetric = "estimated ceiling";
 export const threadMetric = "time of a thread";
 const shareMetric = "share of a thread";
 /** Work that scales perfectly is measured a little above the ideal in half of all runs. */
-const noiseShare = 0.1;
+const noiseShare = 0.05;
+const commandCostMetric = "CPU per command";
+const signatureCostMetric = "CPU per signature";
 
 /** Each thread's time for a command, its share of all threads' time, and the rate that the busiest serial one allows. */
 export function threadRows(same: Pick<Row, "series" | "run">, us: ThreadTimes, commands: number): Row[] {
@@ -45,14 +47,40 @@ export function limitNotes(rows: readonly Row[]): string[] {
   });
 }
 
+/** A picture's warning, if a speed-up exceeds the ideal by more than noise. */
 export function aboveIdealNotes(summary: readonly Summary[]): string[] {
+  if (!aboveIdeal(summary).some(({ median, ideal }) => median > (1 + noiseShare) * ideal)) return [];
+  return ["a speed-up above the ideal is not scaling: the work differed, or the machine's speed varied."];
+}
+
+/** Names each speed-up above the ideal, even within the noise, with the processor time on both sides. */
+export function excessNotes(summary: readonly Summary[]): string[] {
+  const costs = [...ofMetric(summary, commandCostMetric), ...ofMetric(summary, signatureCostMetric)];
+  return aboveIdeal(summary).map(({ series, xName, x, median, min, max, runs, fewest, ideal }) => {
+    const range = runs > 1 ? ` (runs: ${min.toFixed(2)} to ${max.toFixed(2)})` : "";
+    const excess = `${series}: the speed-up of ${median.toFixed(2)}${range} is above the ideal of ${ideal}.`;
+    const base = costs.find((cost) => cost.series === series && cost.x === fewest);
+    const own = costs.find((cost) => cost.series === series && cost.x === x);
+    if (base === undefined || own === undefined) return excess;
+    return `${excess} ${own.metric} is ${own.median.toFixed(1)} µs with ${x} ${xName}, and ${base.median.toFixed(1)} µs with ${fewest}.`;
+  });
+}
+
+type Excess = Summary & { readonly fewest: number; readonly ideal: number };
+
+/** Compares to two decimal places, as the notes print them. */
+function aboveIdeal(summary: readonly Summary[]): Excess[] {
   // More threads for its actors make a validator faster than its verifying threads alone would.
   const speedUps = ofMetric(summary, "speed-up").filter(({ xName, series }) => !hasMasklessBase(xName, series));
   const fewest = Math.min(...speedUps.map(({ x }) => Number(x)));
-  if (!speedUps.some(({ x, median }) => median > ((1 + noiseShare) * Number(x)) / fewest)) return [];
-  return [
-    "a speed-up above the ideal is not scaling: the fewest cores were overloaded, or the machine's speed varied.",
-  ];
+  const rounded = (value: number): number => Number(value.toFixed(2));
+  return speedUps
+    .map((speedUp) => ({ ...speedUp, fewest, ideal: rounded(Number(speedUp.x) / fewest) }))
+    .filter(({ median, ideal }) => rounded(median) > ideal);
+}
+
+function costMetricOf(rateUnit: string): string {
+  return rateUnit === "commands/s" ? commandCostMetric : signatureCostMetric;
 }
 
 function hasMasklessBase(xName: string, series: string): boolean {
@@ -86,7 +114,7 @@ export function rowsOf(
         unit: "times",
         value: value / rateOf(base(series).count, base(series).series),
       },
-      ...(cpuUs === undefined ? [] : [{ series, ...at, metric: "CPU per signature", unit: "µs", value: cpuUs }]),
+      ...(cpuUs === undefined ? [] : [{ series, ...at, metric: costMetricOf(unit), unit: "µs", value: cpuUs }]),
     ]);
     const value = rateOf(x, poolSeries) / rateOf(x, aloneSeries);
     if (Number.isNaN(value)) return measured;

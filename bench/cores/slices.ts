@@ -32,6 +32,21 @@ export function slicesOf(counts: readonly number[], rounds: number, processors?:
   );
 }
 
+/**
+ * The slices of one run of warm nodes. Going back and forth does not cancel a slow start, as after a pause or at the end of a warm-up.
+ * So an unmeasured slice comes first, unless measurements stay whole, and every second run begins at the other end of `counts`.
+ */
+export function turnOf(
+  counts: readonly number[],
+  { rounds, run }: { readonly rounds: number; readonly run: number },
+  processors?: readonly number[],
+): { readonly leadIn: readonly Slice[]; readonly slices: readonly Slice[] } {
+  return {
+    leadIn: rounds > 1 ? slicesOf([Math.max(...counts)], 1, processors) : [],
+    slices: slicesOf(run % 2 === 1 ? counts : counts.toReversed(), rounds, processors),
+  };
+}
+
 /** One figure for each series, from slices of the same length. */
 export function mergedFigures(figures: readonly CoresFigure[]): CoresFigure[] {
   return [...Map.groupBy(figures, ({ series }) => series).values()].map((slices) => {

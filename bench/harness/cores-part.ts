@@ -26,7 +26,7 @@ export type CoresFigure = {
   readonly series: string;
   readonly unit: string;
   readonly value: number;
-  /** Processor microseconds of the whole process for each signature. */
+  /** Processor microseconds for each signature or command. */
   readonly cpuUs?: number;
 };
 

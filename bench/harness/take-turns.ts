@@ -15,7 +15,7 @@ import { canSuspend } from "./machine.ts";
 import { measureFlood } from "./measure-flood.ts";
 import { reasonOf, type Session } from "./session.ts";
 import { checkUse, startVariant, type Use, type Variant, type VariantCluster } from "./sweep.ts";
-import { type WarmUp, warmUp } from "./warm-up.ts";
+import { perMessage, type WarmUp, warmUp } from "./warm-up.ts";
 import { watchNodes } from "./watch-nodes.ts";
 import { at } from "./workloads.ts";
 
@@ -31,6 +31,11 @@ export type Entrant = {
   readonly turnSeconds?: number;
   /** If its turns sample the nodes, the warm-up does so too, since that code must be compiled as well. */
   readonly sampleEveryMs?: number | undefined;
+  /**
+   * For an entrant that is compared only with itself: it gets all its turns in a row, while no other cluster exists. After a suspension,
+   * a cluster with hundreds of clients is slower for several seconds. During one, its clients' timers take time from the other entrants.
+   */
+  readonly runsAlone?: boolean;
   /** Asked before each turn; true if earlier turns have made this entrant pointless. */
   readonly isSkipped?: () => boolean;
   readonly measure: (cluster: VariantCluster, run: number) => Promise<void>;
@@ -45,9 +50,22 @@ const leadInSeconds = 1;
 const leadInCommands = 2000;
 
 /** An entrant that fails is named in the journal, and gets no further turn. Rejects if the session is cancelled. */
-export async function takeTurns({ entrants, runs, warmUp: extent }: Turns, session: Session): Promise<void> {
+export async function takeTurns(turns: Turns, session: Session): Promise<void> {
+  const { entrants } = turns;
   for (const { use } of entrants) await checkUse(use);
   if (session.hosts === undefined) for (const entrant of entrants) requireOpenFiles(connectionsOf(entrant));
+  for (const [place, group] of groupsOf(entrants).entries()) {
+    if (place > 0) await session.saveSoFar();
+    await measureGroup({ ...turns, entrants: group }, session);
+  }
+}
+
+/** The entrants of a group take turns with each other. Groups run one after the other. */
+export function groupsOf(entrants: readonly Entrant[]): Entrant[][] {
+  return [...Map.groupBy(entrants, (entrant) => (entrant.runsAlone ? entrant : "together")).values()];
+}
+
+async function measureGroup({ entrants, runs, warmUp: extent }: Turns, session: Session): Promise<void> {
   const staying = stayingOf(entrants, session);
   const clusters = new Map<Entrant, VariantCluster>();
   await using cleaning = new AsyncDisposableStack();
@@ -65,7 +83,7 @@ export async function takeTurns({ entrants, runs, warmUp: extent }: Turns, sessi
       const cluster = kept ?? (await startVariant({ ...variant, label: name }, use, session));
       clusters.set(entrant, cluster);
       if (kept === undefined) await warmUpAsMeasured(cluster, entrant, extent, session);
-      else if (entrants.length > 1) await resume(cluster, at(floods, 0));
+      else if (entrants.length > 1) await resume(cluster, leadInOf(at(floods, 0), use.workload.keys));
       await entrant.measure(cluster, run);
       stays = run < runs && staying.has(entrant);
       if (!stays) await cluster.finish();
@@ -112,19 +130,21 @@ async function warmUpAsMeasured(
   await watch?.samples;
 }
 
-async function resume(cluster: VariantCluster, flood: Flood): Promise<void> {
+async function resume(cluster: VariantCluster, leadIn: Flood): Promise<void> {
   cluster.signalAll("SIGCONT");
   await sleep(resumeMs);
   await cluster.leader();
-  await measureFlood(cluster, {
-    ...flood,
-    seconds: leadInSeconds,
-    count: Math.min(flood.count ?? Infinity, leadInCommands),
-  });
+  await measureFlood(cluster, leadIn);
+}
+
+/** The unmeasured flood after a suspension. It has a message for each key, since a client that has rested first asks for its request numbers. */
+export function leadInOf(flood: Flood, keys: number): Flood {
+  const commands = Math.max(leadInCommands, keys * perMessage(flood));
+  return { ...flood, seconds: leadInSeconds, count: Math.min(flood.count ?? Infinity, commands) };
 }
 
 export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, session: Session, room?: Room): number {
-  const staying = stayingOf(entrants, session, room);
+  const staying = new Set(groupsOf(entrants).flatMap((group) => [...stayingOf(group, session, room)]));
   let seconds = 0;
   for (const entrant of entrants) {
     const size = { nodes: entrant.variant.nodes, workload: entrant.use.workload };

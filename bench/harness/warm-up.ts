@@ -69,7 +69,7 @@ export async function warmUp(
   session.say(`${labelled(name, result)} after ${commands.toLocaleString("en")} commands in ${record.seconds} s`);
 }
 
-function perMessage({ batched, batch = batchCommands }: Flood): number {
+export function perMessage({ batched, batch = batchCommands }: Flood): number {
   return batched ? batch : 1;
 }
 
