@@ -31,7 +31,8 @@ export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
  * While a relayed command waits for longer than the first part of an election timeout, further ones gather for up to the second part.
  * Most of them are late commands of an overloaded cluster, which the leader has already.
  */
-const [behindPart, gatherPart] = [1 / 20, 1 / 2];
+const behindPart = 1 / 20;
+const gatherPart = 1 / 2;
 
 function isLeaderBehind({ pool, tick, config }: State): boolean {
   return tick - (oldestOfAll(pool)?.relayedTick ?? tick) > behindPart * config.electionTimeoutTicksMin;

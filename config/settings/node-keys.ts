@@ -179,7 +179,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: 50,
       }),
       fairnessTimeoutMs: wholeNumber(
-        "The longest that commands may be late before a follower asks for another leader.",
+        "Caps a follower's allowance for late commands. It applies only below 5 times electionTimeoutMs[0], so not by default.",
         {
           min: 1,
           max: hour,

@@ -5,7 +5,10 @@ import type { Gathered } from "./gather.ts";
 export type Sync = {
   /** When the last request was sent. */
   fetchTick: number;
-  /** The commit index when entries above it were last seen, and since when it has not moved. */
+  /**
+   * The commit index when entries above it were last seen, and since when it has not moved. Unlike `rounds.stalledTicks`, this time
+   * also runs while this node has no uncommitted entries: a leader may send it none.
+   */
   stalledAt: LogIndex;
   stalledTick: number;
   /** Number of SYNC requests, so that each goes to another peer, and how many since the last useful answer. */
