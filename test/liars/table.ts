@@ -19,7 +19,7 @@ runs four nodes on the first and, except in some long rows, seven on the second.
 The slow tier runs these two sizes on both networks, and \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
 
 **Twins** are two copies of a node with one key, in partitions and under leaders that a scenario names ([twins](twins)). Four nodes over
-three terms make 147,456 scenarios; all were played, none was unsafe and all healed, in 29 minutes on two busy cores.
+three terms make 147,456 scenarios. Each must stay safe, and commit again once the partitions end.
 
 | id | behaviour | must be observed | how | schedules | observed |
 |---|---|---|---|---|---|
