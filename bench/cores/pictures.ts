@@ -54,7 +54,18 @@ function picturesOf(file: RunFile): Picture[] {
   const draw = (name: string, question: string, shown: readonly Summary[], panels: readonly Panel[]): Picture => {
     const warnings = aboveIdealNotes(speedUps.filter(({ series }) => shown.some((figure) => figure.series === series)));
     return {
-      ...picture(name, setup, { question, load: loadOf(shown, settings), isPlaced: false, warnings }, panels, 2),
+      ...picture(
+        name,
+        setup,
+        {
+          question,
+          load: loadOf(shown, settings),
+          isPlaced: false,
+          warnings: warnings.map((note) => note.replace(/^a/, "A").replace(/:.*/, ".")),
+        },
+        panels,
+        2,
+      ),
       labelOf,
     };
   };

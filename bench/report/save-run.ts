@@ -57,7 +57,8 @@ export function captionWarningsOf(file: RunFile): string[] {
   return [
     ...file.errors.map((error) => `Incomplete: ${error.split("\n")[0]?.slice(0, 200)}.`),
     ...(file.settings.quick === true ? ["A quick run: not a result."] : []),
-    ...warningsOf(file),
+    // The output has the lists of series and the explanations.
+    ...warningsOf(file).map((warning) => warning.replace(/( \(|: |\. ).*/, ".")),
   ];
 }
 

@@ -201,7 +201,7 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
     flags: {
       nodes: nodesFlag,
       mbit: countFlag("Megabits a second of each node's link (unlimited, 100 and 10 in turn)", 1, 10_000),
-      delay: countFlag("Milliseconds one way (0, 5 and 40 in turn)", 0, 200),
+      delay: countFlag("Milliseconds one way (0 and 40 in turn)", 0, 200),
       ...extentFlags,
       ...workloadFlags,
       workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
