@@ -1,6 +1,9 @@
 /**
- * A speed-up compares rates, so a command must cost the same work on any number of cores. These settings remove three kinds of work
+ * A speed-up compares rates, so a command must cost the same work on any number of cores. These settings reduce three kinds of work
  * that would slow the fewest cores more than the others. Each of them can push a speed-up above the number of cores.
+ *
+ * A cluster's work still differs: on one core it cuts more batches and syncs more often for each command, and its timers cost the same
+ * each second. Fewer keys, a lower `batchCommandsMax` and a longer `batchDelayMs` do not remove the difference, so `excessNotes` reports it.
  */
 import { timeoutScaleMax } from "../../config/settings/setting.ts";
 import { timeoutScaleFor } from "../../config/shared-processors.ts";
