@@ -107,7 +107,8 @@ export function candidacyIfDue(state: State): Effect[] {
   if (!holdsLockChain(state)) return [];
   const writes = restoreLockChain(state).map((write): Effect => ({ kind: "write", write, release: [] }));
   const lock = pointOf(state, state.lock);
-  state.role = { kind: "candidate", lock, grants: new Map(), askedTick: state.tick, seeking: undefined };
+  const { suspicion } = role;
+  state.role = { kind: "candidate", lock, grants: new Map(), askedTick: state.tick, seeking: undefined, suspicion };
   const text = `becoming candidate in term ${state.term} with lock (${lock.term}, ${lock.index})`;
   return [{ kind: "note", level: "info", text }, ...writes, ...askForVotes(state, lock)];
 }

@@ -132,7 +132,7 @@ export function restoreLockChain(state: State): Write[] {
 
 /** Moves the commit index up to a certificate's point, which the log must hold. */
 export function commitTo(state: State, certificate: Certificate): Effect[] {
-  if (state.role.kind === "follower") state.role.suspicion.recentEntries += certificate.index - state.tail.base;
+  if (state.role.kind !== "leader") state.role.suspicion.recentEntries += certificate.index - state.tail.base;
   const segments = advance(state.tail, certificate.index);
   state.commit = certificate;
   state.sync.fetchFailures = 0;

@@ -105,6 +105,8 @@ export type Follower = {
 
 export type Candidate = {
   readonly kind: "candidate";
+  /** The others may have elected a leader that hides from this node. */
+  readonly suspicion: Suspicion;
   lock: Point;
   readonly grants: Map<NodeId, Signature>;
   askedTick: number;

@@ -24,14 +24,14 @@ const busyEntriesMin = 200;
 const busyPart = 1 / 12;
 /** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
 const overdueTimeouts = 4;
-/** A follower that knows no leader after this part of the shortest election timeout assumes that one hides from it. */
+/** A node that knows no leader after this part of the shortest election timeout assumes that one hides from it. */
 const hiddenPart = 1 / 2;
 
 /** Judges the leader for one tick, and for the `missed` ones before it: its commands may be what keeps this node busy. */
 export function watchLeader(state: State, missed: number): Effect[] {
   const { role, config, term, tick, enteredTick, origin } = state;
-  if (role.kind !== "follower") return [];
-  if (role.leader !== undefined) return judge(state, role.suspicion, missed);
+  if (role.kind === "leader") return [];
+  if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, missed);
   if (term === origin.term || tick - enteredTick < hiddenPart * config.electionTimeoutTicksMin) return [];
   return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, missed)];
 }

@@ -44,7 +44,7 @@ const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [12, 25, 43, 63, 92, 112, 124];
+const lossyChangingSeeds = [12, 25, 29, 43, 63, 92, 112, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -67,7 +67,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
     ...[2, 15, 52].map((seed) => ({ seed, options: formerOnly })),
-    ...[10, 14].map((seed) => ({ seed, options: manyElections })),
+    ...[9, 10, 14].map((seed) => ({ seed, options: manyElections })),
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),

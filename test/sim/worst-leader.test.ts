@@ -74,7 +74,7 @@ const hiding: readonly Strategy[] = [0, 1, 2].flatMap((hidesFrom) => [
 ]);
 
 test("a leader that one follower never learns of keeps no command for 8 s, and does not stay while it adds half a second", (t) => {
-  for (const strategy of hiding) {
+  for (const strategy of [...hiding, ...hiding.map((strategy) => ({ ...strategy, hidesCandidacy: 1 }))]) {
     const verdict = play(strategy, 20_000);
     t.true(verdict.longestMs < 8000 && verdict.meanIfKeptMs < 500, JSON.stringify({ strategy, verdict }));
   }

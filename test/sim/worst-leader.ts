@@ -44,6 +44,8 @@ const choices: Readonly<Record<string, readonly number[]>> = {
   fillers: [0, 0, 0, 400],
   /** It sends this follower no AE from the start of its term on, so that the follower never learns who leads. */
   hidesFrom: [-1, -1, 0, 1, 2],
+  /** 1 if it does not even ask for the vote of that follower, which then becomes a candidate. */
+  hidesCandidacy: [0, 1],
   /** It orders the commands of the first relays after so long, and leaves out those of all later ones. */
   firstRelaysMs: [0, 0, 0, 1900, 3900],
   /** 1 if the cluster votes through it. */
@@ -167,9 +169,9 @@ function holdOf(strategy: Strategy, cluster: ClosedLoopCluster, leader: number):
   };
 }
 
-function isHidden({ hidesFrom }: Strategy, { direction, other, body }: Passage): boolean {
-  const isAppend = direction === "out" && body.$case === "appendEntries";
-  return isAppend && "node" in other && (other.node - firstLeader + 3) % 4 === hidesFrom;
+function isHidden({ hidesFrom, hidesCandidacy }: Strategy, { direction, other, body }: Passage): boolean {
+  const revealsLeader = body.$case === "appendEntries" || (hidesCandidacy === 1 && body.$case === "requestVote");
+  return direction === "out" && revealsLeader && "node" in other && (other.node - firstLeader + 3) % 4 === hidesFrom;
 }
 
 function choiceOf({ direction, other, body }: Passage, leader: number): string {
