@@ -25,12 +25,15 @@ export function sharedProcessors(nodes: number, processors: number): SharedProce
   return { nodes, processors, timeoutScale, layout: "single" };
 }
 
+/** Verbs wait a minute for a gateway, which may wait this long for reports, and ten seconds more. */
+const reportMsMax = 32_000;
+
 /**
  * The time between a validator's reports, where nodes share processors. Each node handles each report, so one a second would leave no
  * time for commands. Gateways wait this much longer for an entry's time.
  */
 export function sharedReportMs(timeoutScale = 1): number {
-  return timeoutScale > 1 ? 2_000 * timeoutScale : 0;
+  return timeoutScale > 1 ? Math.min(2_000 * timeoutScale, reportMsMax) : 0;
 }
 
 /** Reports the choice to the user. */

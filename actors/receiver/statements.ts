@@ -118,7 +118,7 @@ export function tickStatements(own: Statements, time: number, now: number): read
     rules >= 4 &&
     heard === own.clock.heard &&
     own.lastClock &&
-    now - own.lastClock.sentAt >= intervalOf(own)
+    now - own.lastClock.sentAt >= Math.min(intervalOf(own), sayEveryMs)
   ) {
     // A change of the leader may have dropped it.
     own.lastClock.sentAt = now;

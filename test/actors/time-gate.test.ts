@@ -6,6 +6,7 @@ import { createComparisons } from "../../actors/applier/disagreement.ts";
 import { addLeaf, createRecentTree } from "../../actors/applier/recent-tree.ts";
 import { createStatements, tickStatements, timeAgeMsMax } from "../../actors/receiver/statements.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
+import { sharedReportMs } from "../../config/shared-processors.ts";
 import { mayReadTime } from "../../state-machine/agreed-time.ts";
 import {
   type ClockCommand,
@@ -120,6 +121,24 @@ test("a validator that shares processors reports once in its interval, but answe
   t.deepEqual(secondsOfReports(0, 40), [0, 16, 32]);
   applier.lastAsked = applier.appliedIndex;
   t.deepEqual(secondsOfReports(40, 50), [40, 48]);
+});
+
+test("a validator that shares processors repeats a lost report before gateways give up", (t) => {
+  const { tick, apply } = validator(16_000);
+  const first = start - (start % 16_000) + 16_000;
+  apply();
+  const seconds = Array.from({ length: 16 }, (_, second) => second);
+  t.deepEqual(
+    seconds.filter((second) => tick(first + 1000 * second).length > 0),
+    [0, 5, 10, 15],
+  );
+});
+
+test("the interval of reports follows the scale, but stays within the minute that verbs wait for a gateway", (t) => {
+  t.deepEqual(
+    [1, 2, 15, 16, 17].map((scale) => sharedReportMs(scale)),
+    [0, 4000, 30_000, 32_000, 32_000],
+  );
 });
 
 test("a validator reports after other entries only, once a second, and also after its clock was set back", (t) => {
