@@ -30,8 +30,11 @@ function write(file: string, text: string): void {
 }
 
 /** npm packs no folder with the name node_modules. */
-const placeOf = (module: string): string =>
-  resolve("dist", module.replace(/\.ts$/, ".js").replace("node_modules", "packages"));
+function placeOf(module: string): string {
+  if (module.startsWith(".."))
+    throw new Error(`${module} is outside this checkout; replace the link that leads there with a copy`);
+  return resolve("dist", module.replace(/\.ts$/, ".js").replace("node_modules", "packages"));
+}
 
 export async function writeDist(): Promise<void> {
   rmSync("dist", { recursive: true, force: true });
