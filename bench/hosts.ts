@@ -1,11 +1,9 @@
 /** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
 
-import { chooseLayout } from "../cluster/node/choose-layout.ts";
-import { availableProcessors } from "../config/available-processors.ts";
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { estimatedSeconds, inTurns, readRoom } from "./harness/take-turns.ts";
+import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
 import { demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
 import { namespacesObstacle } from "./links/network-namespace.ts";
@@ -85,7 +83,7 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   await inTurns(jobs, 1, session, async (job, run) => {
     const x = networkName(job.network);
     session.say(`measuring ${job.name}`);
-    const figures = await measureOnHosts(job, { ...session, set: withSharedLayout(nodes, session) });
+    const figures = await measureOnHosts(job, session);
     rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })));
     addTerms(x, run, "elections", figures.elections);
     addTerms(x, run, "planned hand-overs", figures.handOvers);
@@ -96,14 +94,6 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
     "elections and planned hand-overs include those of the warm-up; leader changes are those of the measured floods.",
   ];
   return { settings, rows, samples: [], errors: [], notes };
-}
-
-/** Each node has its own address, so it would choose its threads as if it had this machine to itself. */
-function withSharedLayout(nodes: number, { set, settings }: Session): readonly string[] {
-  if (settings.has("threads.layout")) return set;
-  const machine = { processors: availableProcessors(), memoryBytes: readRoom().bytesMax };
-  const { layout } = chooseLayout({ ...machine, nodes, syncMs: () => 0, longCommands: () => false });
-  return [...set, `threads.layout=${layout}`];
 }
 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {

@@ -1,4 +1,6 @@
 /** Floods a cluster in network namespaces, from a process in the namespace of their bridge. */
+import { chooseLayout } from "../../cluster/node/choose-layout.ts";
+import { availableProcessors } from "../../config/available-processors.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { type Host, mustHave } from "../harness/bench-cluster.ts";
 import { floodEntrant } from "../harness/flood-entrant.ts";
@@ -9,7 +11,7 @@ import { answerJob, askProcess } from "../harness/measuring-process.ts";
 import type { Observed } from "../harness/observe.ts";
 import type { Session } from "../harness/session.ts";
 import { silentSession } from "../harness/session.ts";
-import { type Turns, takeTurns } from "../harness/take-turns.ts";
+import { readRoom, type Turns, takeTurns } from "../harness/take-turns.ts";
 import type { Workload } from "../harness/workloads.ts";
 import type { Row } from "../report/series.ts";
 import { bridgeAddress, makeHosts } from "./network-namespace.ts";
@@ -33,10 +35,9 @@ type InnerJob = HostsJob &
 if (import.meta.main) await answerJob(measureInside);
 
 /** Makes the hosts, measures, and removes them. */
-export async function measureOnHosts(
-  job: HostsJob,
-  { engine, set, random, signal, journal }: Session,
-): Promise<HostsFigures> {
+export async function measureOnHosts(job: HostsJob, session: Session): Promise<HostsFigures> {
+  const { engine, random, signal, journal } = session;
+  const set = withSharedLayout(job.nodes, session);
   using made = mustHave(makeHosts(job.nodes, job.network.mbit));
   const [program = "", ...args] = [...made.bridge.enter, process.execPath, moduleFile("bench/links/hosts-part")];
   const inner: InnerJob = { ...job, hosts: made.hosts, engine, set, seed: random.below(2 ** 32) };
@@ -46,6 +47,14 @@ export async function measureOnHosts(
   if (errors.length > 0) throw new Error(errors.map((error) => error.replace(/^.*?: /, "")).join("; "));
   const sum = (how: "elections" | "handOvers"): number => clusters.reduce((total, cluster) => total + cluster[how], 0);
   return { rows: reply.rows, elections: sum("elections"), handOvers: sum("handOvers") };
+}
+
+/** Each node has its own address, so it would choose its threads as if it had this machine to itself. */
+function withSharedLayout(nodes: number, { set, settings }: Session): readonly string[] {
+  if (settings.has("threads.layout")) return set;
+  const machine = { processors: availableProcessors(), memoryBytes: readRoom().bytesMax };
+  const { layout } = chooseLayout({ ...machine, nodes, syncMs: () => 0, longCommands: () => false });
+  return [...set, `threads.layout=${layout}`];
 }
 
 export function networkName({ mbit, delayMs }: Network): string {
