@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { Resvg } from "@resvg/resvg-js";
-import { parse, View } from "vega";
+import { parse, textMetrics, View } from "vega";
 import { compile } from "vega-lite";
 import type { Picture } from "./charts.ts";
 
@@ -13,6 +13,23 @@ const fontFiles = ["DejaVuSans.ttf", "DejaVuSans-Bold.ttf"].map((name) =>
 );
 /** PNG pixels for each SVG pixel: sharp on high-density screens. */
 const zoom = 2;
+
+type TextStyle = { readonly fontSize?: number; readonly fontWeight?: string | number; readonly limit?: number };
+
+declare module "vega" {
+  const textMetrics: { width: (style: TextStyle, text: unknown) => number };
+}
+
+/** Parts of the font's size. Without a canvas, Vega takes every character for a wide one, which leaves a third of a picture empty. */
+const characterWidths = { wide: 0.8, boldSentence: 0.68, sentence: 0.58 } as const;
+const sentenceCharactersMin = 24;
+
+textMetrics.width = ({ fontSize = 11, fontWeight, limit = 0 }, text) => {
+  const { length } = String(text ?? "");
+  const sentence = fontWeight === "bold" ? "boldSentence" : "sentence";
+  const width = Math.floor(length * fontSize * characterWidths[length < sentenceCharactersMin ? "wide" : sentence]);
+  return limit > 0 ? Math.min(width, limit) : width;
+};
 
 /** Writes `NAME.vl.json`, `NAME.svg` and `NAME.png`; returns their paths. */
 export async function drawPicture(folder: string, { name, spec }: Picture): Promise<string[]> {
