@@ -106,7 +106,7 @@ function partsOf(
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds: 2, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
-    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 16, 20], seconds: floodSeconds, runs }),
+    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds: floodSeconds, runs }),
     latency: part(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },
