@@ -186,7 +186,7 @@ function pictures(file: RunFile): Picture[] {
   });
   const flood = `a flood of ${settings.batched === true ? "batched" : "single"} commands`;
   const question = Array.isArray(settings.open)
-    ? `How do the leader's batches follow ${flood}?`
+    ? `How do the leader's batches grow in ${flood}?`
     : `How does each variant handle ${flood}?`;
   const draw = (name: string, text: string, drawn: readonly Panel[]): Picture => ({
     ...picture(name, setup, { question: text, load: loadTitle(settings) }, drawn, 2),
@@ -202,7 +202,11 @@ function pictures(file: RunFile): Picture[] {
         ...batches,
         ...singlePanel,
         x: { ...batches.x, title: `${settings.batched ? "batches" : "commands"} in flight (sent, not yet answered)` },
-        y: { ...batches.y, title: "commands in a batch, mean" },
+        y: {
+          ...batches.y,
+          title: "mean commands per batch",
+          ...(batches.y.scale === "log" && { values: [1, 10, 100, 1000, 10_000] }),
+        },
       }),
     ]),
     draw("flood-effects", "How do throughput, latency and memory follow the load?", others),

@@ -465,10 +465,15 @@ function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"]
   return [{ kind: "line", dots, points }, ...(bounds.length > 0 ? [labels] : [])];
 }
 
+/** A caption has one line for warnings, so it names the highest of the doubtful rates, and counts the others. */
 function doubtLines(lines: readonly Line[]): string[] {
-  return lines
+  const [highest, ...others] = lines
     .filter(({ doubts, isDistorted }) => isDistorted && doubts !== "")
-    .map(({ way, answered: { x, runs }, doubts }) => `${way} at ${x}/s${runs > 1 ? ", worst run" : ""}: ${doubts}.`);
+    .sort((a, b) => Number(b.answered.x) - Number(a.answered.x));
+  if (highest === undefined) return [];
+  const { way, answered, doubts } = highest;
+  const named = `${way} at ${answered.x}/s${answered.runs > 1 ? ", worst run" : ""}: ${doubts}.`;
+  return others.length > 0 ? [named, `Other rates with late or unanswered commands: ${others.length}.`] : [named];
 }
 
 /** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */

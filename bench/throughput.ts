@@ -155,6 +155,7 @@ function pictures(file: RunFile): Picture[] {
   const compared: Panel = {
     ...measured,
     ...singlePanel,
+    title: "Dashed: published for other hardware",
     marks: [
       { kind: "line", dots: true, points: ours },
       { kind: "line", dots: true, dashed: true, points: theirs },

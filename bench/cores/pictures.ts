@@ -102,7 +102,7 @@ function loadOf(shown: readonly Summary[], settings: Settings): string {
 function labelOf(measurement: string): string {
   const [series = "", cores] = measurement.split(", cores=");
   if (cores === undefined) return measurement;
-  return `${layoutTitles[series] ?? series} on ${cores} ${cores === "1" ? "core" : "cores"}`;
+  return `"${layoutTitles[series] ?? series}" on ${cores} ${cores === "1" ? "core" : "cores"}`;
 }
 
 /** Of each layout. Run files before version 0.7 have only that of `spread`, from its threads' times. */
@@ -195,7 +195,7 @@ function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Pane
       .map((ceiling) => ({ ...barOf(ceiling, "estimated ceiling"), isEstimate: true })),
   ]);
   return barsPanel(
-    ceilings.length > 0 ? "Pale: what the busiest thread would allow with enough cores" : "",
+    ceilings.length > 0 ? "Pale: estimate for enough cores and an instant disk" : "",
     "commands/s",
     bars,
   );

@@ -167,9 +167,9 @@ export function limitLine(file: RunFile, labelOf: (name: string) => string = (na
   const lines = limitLines(file);
   if (lines.length <= 1) return lines.join("");
   const named = groups.map(([resource, all], i) =>
-    i === 0 ? resource : `with ${all.map(({ name }) => labelOf(name)).join(" or ")}, by ${resource}`,
+    i === 0 ? resource : `With ${all.map(({ name }) => labelOf(name)).join(" or ")}, the limit is ${resource}`,
   );
-  const line = `Limited by ${named.join("; ")}.`;
+  const line = `Limited by ${named.join(". ")}.`;
   if (line.length <= lineCharactersMax) return line;
   const counted = groups.map(
     ([resource, all], i) => `${resource} in ${all.length}${i === 0 ? ` of ${limits.length} cases` : ""}`,

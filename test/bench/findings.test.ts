@@ -47,7 +47,7 @@ test("a drift counts if chance does not explain it", (t) => {
 
 test("a caption names the exceptions to its limit, or counts them if the names are long", (t) => {
   const run = runOn("ext4", 3, "packed", 16);
-  t.is(limitLine(run), "Limited by the commands in flight; with b, by one thread of a node.");
+  t.is(limitLine(run), "Limited by the commands in flight. With b, the limit is one thread of a node.");
   t.is(
     limitLine(run, (name) => name.repeat(100)),
     "Limited by the commands in flight in 1 of 2 cases, by one thread of a node in 1.",
