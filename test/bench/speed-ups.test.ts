@@ -4,6 +4,7 @@ import { aboveIdealNotes, excessNotes, rowsOf } from "../../bench/cores/figures.
 import { mergedFigures, turnOf } from "../../bench/cores/slices.ts";
 import type { CoresFigure } from "../../bench/harness/cores-part.ts";
 import { groupsOf, leadInOf } from "../../bench/harness/take-turns.ts";
+import { threadsObstacle } from "../../bench/harness/thread-times.ts";
 import { type Summary, summarize } from "../../bench/report/series.ts";
 import { plannedOn } from "./made-up-cores.ts";
 
@@ -13,7 +14,9 @@ test("a cluster is never suspended, unless it is compared with other clusters", 
     return groupsOf(turns.entrants).map((group) => group.map(({ name }) => name));
   };
   const layouts = ["single", "packed", "spread"].map((layout) => `one validator, ${layout}`);
-  t.deepEqual(namesOf(true), [layouts, ["4 nodes"], ["4 nodes, spread"]]);
+  // Without /proc, a run leaves out the part `threads`.
+  const threads = threadsObstacle() === undefined ? [["4 nodes, spread"]] : [];
+  t.deepEqual(namesOf(true), [layouts, ["4 nodes"], ...threads]);
   t.deepEqual(namesOf(false)[0]?.slice(-2), ["4 nodes, verifying threads=1", "4 nodes, verifying threads=2"]);
 });
 
