@@ -11,7 +11,7 @@ type When = (folders: BenchFolders, stderr: string) => boolean;
 
 const isMeasuring = (part: string) => (folders: BenchFolders) =>
   processesOf(folders).some((command) => command.includes(part));
-const hasBegun: When = (_, stderr) => stderr.includes("load before");
+const hasBegun: When = (_, stderr) => stderr.includes("all nodes and the client") || stderr.includes("load before");
 
 /**
  * Runs that are too long to end by themselves, and when to press Ctrl-C. One verb stands for all that are stopped at the same place: the
