@@ -187,7 +187,11 @@ export const voters: readonly Behaviour[] = [
       const { lair, liar, liars, honest, tell } = stage;
       const refusals = new Map<NodeId, RequestVoteResponse & { signature: Signature }>();
       let asked: RequestVote | undefined;
+      let isClaimDelivered = false;
       return {
+        // A node that knows its term's leader drops other claims unchecked, so the true leader's first AEs are lost.
+        passes: (from, _, frame) =>
+          isClaimDelivered || from.node === liar || lair.read(frame)?.$case !== "appendEntries",
         overhear: ({ body, frame }) => {
           if (body.$case === "requestVote" && body.value.candidate !== liar) asked = body.value;
           if (body.$case === "requestVoteResponse" && body.value.granted && asked?.term === body.value.term) {
@@ -208,6 +212,9 @@ export const voters: readonly Behaviour[] = [
           const proof = { term: body.value.term, leader: liar, lock: body.value.lock, endorsements };
           claim(stage, body.value.term, proof, honest);
           tell("claimed an election by refusals");
+          lair.later(50, () => {
+            isClaimDelivered = true;
+          });
         },
         // It leaves office to others, and asks for votes where they rule.
         rewrite: (envelope) => (envelope.body.$case === "requestVote" ? [] : asIs(envelope)),
