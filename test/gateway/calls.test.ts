@@ -266,7 +266,8 @@ test.serial(
     const [call, own] = [pay(principal(1), "closed"), pay(principal(2), "closed")];
     const done = await ledger.send(call, { key: "before" });
     await runJunoHere(["readonly", "on", "audit", "--dir", dir]);
-    await ledger.query("std/money", "1", done.index + 1);
+    // A validator's report may come between that command and the change.
+    await ledger.query("std/money", "1", (await cluster.agreement()).configurationIndex);
     t.like(await t.throwsAsync(ledger.send(call), { instanceOf: GatewayError }), {
       code: "read-only",
       effect: "never",
