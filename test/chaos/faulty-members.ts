@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../../client/client.ts";
 import { layoutOfRun, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
-import { commandOf, type Fault, faults } from "./member-faults.ts";
+import { type Fault, faults } from "./member-faults.ts";
 
 const spanMs = 5000;
 const reignMsMax = 10_000;
@@ -58,7 +58,7 @@ async function isHarmless({ name, faulty, withoutQuorum, filler, begin }: Fault)
   await cluster.leader();
   const client = stack.use(await cluster.client(0));
   const raw = stack.adopt(await openRawClient(cluster, 1), (opened) => opened.close());
-  if (filler !== undefined) stack.use(setInterval(() => raw.sendToAll(commandOf(raw, filler)), 20));
+  if (filler !== undefined) stack.use(setInterval(() => raw.sendToAll(raw.command(filler)), 20));
   await rateOf(client, spanMs);
   const calm = await rateOf(client, spanMs);
   const leader = await cluster.leader();

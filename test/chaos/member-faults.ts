@@ -1,5 +1,7 @@
 /** The faults of faulty-members.ts. Client 0 is honest, client 1 is faulty or helps a faulty node. */
 import { connect } from "node:net";
+import { largeRepeats, prepareLargeResult, smallCommand, wrongSignatures } from "../../bench/faults/client-faults.ts";
+import type { RawClient } from "../../bench/faults/raw-client.ts";
 import type { JunoClient } from "../../client/client.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { limits } from "../../hopper/ir/cost-table.ts";
@@ -7,9 +9,8 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { commandsPerMessageMax, entriesBytesMax } from "../../wire/limits.ts";
-import type { RequestId, Term } from "../../wire/types.ts";
+import type { Term } from "../../wire/types.ts";
 import type { TestCluster } from "../e2e/cluster-processes.ts";
-import type { RawClient } from "../e2e/raw-client.ts";
 import { bodyOf } from "../wire/bodies.ts";
 import { frameOf } from "../wire/cluster.ts";
 
@@ -31,23 +32,14 @@ export type Fault = {
   readonly begin?: (stage: Stage) => Promise<(() => void) | undefined>;
 };
 
-let lastRequest = 0;
-
-export function commandOf({ identity }: RawClient, payload: Uint8Array): Uint8Array {
-  return identity.command(++lastRequest as RequestId, payload);
-}
-
-const tiny = Buffer.from("ObserveAccount a");
-
 async function sendExpensiveCall({ raw }: Stage): Promise<undefined> {
   const call = { kind: "call", module: "any", command: "any", args: [], gasLimit: limits.gas, expect: [] } as const;
-  raw.sendToAll(commandOf(raw, encodeContractCommand(call)));
+  raw.sendToAll(raw.command(encodeContractCommand(call)));
 }
 
 async function repeatLargeResult({ client, raw }: Stage): Promise<() => void> {
-  await Promise.all(client.sendBatch(Array.from({ length: 1500 }, (_, i) => `CreateAccount ${"a".repeat(28)}${i}`)));
-  const batch = raw.identity.batch(Array(200).fill(commandOf(raw, Buffer.from("ObserveAccounts"))));
-  return () => raw.sendToAll(batch);
+  await prepareLargeResult(client);
+  return largeRepeats(raw);
 }
 
 /** Some 2.5 MB a second, signed with the keys of another cluster. */
@@ -67,15 +59,16 @@ async function sendForeignAppends({ cluster, leader }: Stage): Promise<() => voi
 
 async function sendPadding({ raw }: Stage): Promise<() => void> {
   const padding = new Uint8Array(entriesBytesMax);
-  return () => raw.sendToAll(raw.identity.batch([commandOf(raw, tiny), padding]));
+  return () => raw.sendToAll(raw.identity.batch([raw.command(smallCommand), padding]));
 }
 
 export const faults: readonly Fault[] = [
   { name: "one-huge-batch", faulty: "leader", begin: sendExpensiveCall },
   { name: "forged-relays", faulty: "follower" },
   { name: "large-repeats", begin: repeatLargeResult },
+  { name: "wrong-signatures", begin: async ({ raw }) => wrongSignatures(raw) },
   { name: "foreign-appends", begin: sendForeignAppends },
-  { name: "filler-first", faulty: "leader", filler: tiny },
+  { name: "filler-first", faulty: "leader", filler: smallCommand },
   { name: "padded-batches", withoutQuorum: true, begin: sendPadding },
   { name: "old-entries-again", faulty: "leader", filler: new Uint8Array(10_000) },
 ];
