@@ -117,7 +117,7 @@ export function renderComparison(before: RunFile, after: RunFile): string {
   ]);
   const warnings = differencesOf(before, after).map((difference) => `Warning: ${difference}`);
   for (const [name, run] of Object.entries({ before, after }))
-    warnings.push(...warningsOf(run).map((warning) => `The run ${name}: ${warning}`));
+    warnings.push(...warningsOf(run).map(({ long }) => `The run ${name}: ${long}`));
   for (const [name, { errors }] of Object.entries({ before, after }))
     if (errors.length > 0) warnings.push(`Warning: the run ${name} is incomplete: ${errors[0]}`);
   if (compared.some(({ apart }) => apart === undefined))

@@ -1,6 +1,7 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
 import type { Observation, Usage } from "../harness/journal.ts";
 import { inMemoryMark } from "../harness/storage.ts";
+import { at } from "../harness/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
 import type { RunFile } from "./run-file.ts";
 import { spreadOf } from "./series.ts";
@@ -66,7 +67,7 @@ export function findingsOf(file: RunFile): string[] {
   return [
     ...limitLines(file),
     ...(facts.length > 0 ? [`Conditions: ${facts.map(([name, text]) => `${name} ${text}`).join("; ")}.`] : []),
-    ...warningsOf(file),
+    ...warningsOf(file).map(({ long }) => long),
   ];
 }
 
@@ -96,14 +97,20 @@ export function factsOf({ setup, conditions }: RunFile): Record<string, string |
   };
 }
 
+/** Whole sentences: `short` is for a caption, and `long` adds the series and the explanation for the output. */
+export type Warning = { readonly short: string; readonly long: string };
+
 /** Reasons to doubt the figures of a run. */
-export function warningsOf({ setup, conditions }: RunFile): string[] {
+export function warningsOf({ setup, conditions }: RunFile): Warning[] {
   const { warmUps = [], observations = [], clusters = [] } = conditions ?? {};
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   const where = (names: readonly string[]): string => listed(names) && ` (${listed(names)})`;
   const cold = warmUps.filter(({ isWarm }) => !isWarm).map(({ name }) => name);
   if (cold.length > 0)
-    warnings.push(`Not warm${where(cold)}: the warm-up ended before the cost of a command was steady.`);
+    warnings.push({
+      short: "Not warm.",
+      long: `Not warm${where(cold)}: the warm-up ended before the cost of a command was steady.`,
+    });
   const floods = Map.groupBy(
     observations.filter(({ load }) => load === "flood"),
     ({ name }) => name,
@@ -112,9 +119,10 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
     new Map([...floods].map(([name, runs]) => [name, runs.map((run) => run.cpuUsPerCommand)])),
   );
   if (drifting.length > 0)
-    warnings.push(
-      `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
-    );
+    warnings.push({
+      short: "Still drifting.",
+      long: `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
+    });
   const withoutGateway = observations.filter(
     ({ name, isGatewayDeducted }) => isGatewayDeducted || !/(^|, )gateway( with keys)?$/.test(name),
   );
@@ -124,17 +132,45 @@ export function warningsOf({ setup, conditions }: RunFile): string[] {
   );
   const counted = [...disturbed.flat(), ...withoutGateway.filter(({ load }) => load !== "flood"), ...clusters];
   const others = Math.max(...counted.map(({ otherPrograms = 0 }) => otherPrograms));
-  if (others > otherProgramsMax)
-    warnings.push(`Other programs used up to ${Math.round(100 * others)} % of the machine.`);
+  if (others > otherProgramsMax) {
+    const short = `Other programs used up to ${Math.round(100 * others)} % of the machine.`;
+    warnings.push({ short, long: short });
+  }
   const machines = setup.hosts?.filter(({ role }) => role.startsWith("node")) ?? [setup];
-  if (clusters.length > 0 && machines.some(({ storage }) => storage?.includes(inMemoryMark)))
-    warnings.push(
-      `The ledgers were in memory, where syncs cost nothing. To measure a disk, set ${setup.hosts ? "folder in the hosts file" : "TMPDIR"}.`,
-    );
+  if (clusters.length > 0 && machines.some(({ storage }) => storage?.includes(inMemoryMark))) {
+    const short = "The ledgers were in memory, where syncs cost nothing.";
+    warnings.push({
+      short,
+      long: `${short} To measure a disk, set ${setup.hosts ? "folder in the hosts file" : "TMPDIR"}.`,
+    });
+  }
   return warnings;
 }
 
-type Limit = { readonly name: string; readonly resource: string; readonly text: string; readonly share: number };
+/** The names of each limit: `short` for a table's cell, and `long` for a sentence. */
+const resourceNames = {
+  cores: { short: "cores", long: "the machine's cores" },
+  core: { short: "one core", long: "one core" },
+  generator: { short: "load generator", long: "the load generator" },
+  thread: { short: "one thread of a node", long: "one thread of a node" },
+  disk: { short: "disk", long: "the disk" },
+  relays: { short: "relays", long: "the relays that delay the links" },
+  link: { short: "link", long: "the leader's link" },
+  inFlight: { short: "in flight", long: "the commands in flight" },
+  roundTrips: { short: "round trips or the gateway", long: "round trips or the gateway" },
+} as const;
+
+export type Limit = {
+  /** Of the measurement. */
+  readonly name: string;
+  readonly resource: keyof typeof resourceNames;
+  /** From 0 to 1. */
+  readonly share: number;
+  /** Says what was busy for that share of the time, as in "its thread was". */
+  readonly subject: string;
+  readonly short: string;
+  readonly long: string;
+};
 
 /** The limit of each flood, and of each series of rates that were not all sustained. */
 export function limitsOf({ conditions, setup }: RunFile): Limit[] {
@@ -144,26 +180,28 @@ export function limitsOf({ conditions, setup }: RunFile): Limit[] {
     .filter((runs) => runs.length > 0);
   // On other systems, a thread's time already includes its waits for the disk.
   const omitsWaits = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
-  return limited
-    .map((runs) => describeLimit(runs, limited, omitsWaits))
-    .map((limit) => ({ ...limit, resource: limit.text.replace(/ \(.*/, "") }));
+  return limited.map((runs) => {
+    const limit = findLimit(runs, limited, omitsWaits);
+    return { name: runs[0]?.name ?? "", ...limit, ...resourceNames[limit.resource] };
+  });
 }
 
 function limitLines(file: RunFile): string[] {
   const limits = limitsOf(file);
   const names = new Set(file.conditions?.observations.map(({ name }) => name));
   if (names.size > 0 && limits.length === 0) return ["No limit was reached: every rate was sustained."];
-  return [...Map.groupBy(limits, ({ text }) => text)].map(([text, all]) => {
+  return [...Map.groupBy(limits, ({ resource, subject }) => `${resource} ${subject}`).values()].map((all) => {
+    const { long, subject } = at(all, 0);
     const { min, max } = spreadOf(all.map(({ share }) => Math.min(100, Math.round(100 * share))));
     const where = all.length === names.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
-    return `Limited by ${text} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
+    return `Limited by ${long} (${subject} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
   });
 }
 
 /** For a caption: the most frequent limit, and the exceptions by name if they fit in the line. Empty if nothing was observed. */
 export function limitLine(file: RunFile, labelOf: (name: string) => string = (name) => name): string {
   const limits = limitsOf(file);
-  const groups = [...Map.groupBy(limits, ({ resource }) => resource)].sort(([, a], [, b]) => b.length - a.length);
+  const groups = [...Map.groupBy(limits, ({ long }) => long)].sort(([, a], [, b]) => b.length - a.length);
   const lines = limitLines(file);
   if (lines.length <= 1) return lines.join("");
   const named = groups.map(([resource, all], i) =>
@@ -189,12 +227,12 @@ function isCheaperWithMore(runs: readonly Observation[], all: readonly (readonly
   return all.map(variantOf).some(({ rest, open, cost }) => rest === own.rest && open > own.open && cost < own.cost / 2);
 }
 
-/** By the median use of each resource. The share completes the bracket that `text` opens. */
-function describeLimit(
+/** By the median use of each resource. */
+function findLimit(
   runs: readonly Observation[],
   all: readonly (readonly Observation[])[],
   omitsWaits: boolean,
-): { name: string; text: string; share: number } {
+): Pick<Limit, "resource" | "share" | "subject"> {
   const median = (resource: keyof Usage): number => spreadOf(runs.map(({ usage }) => usage[resource])).median;
   const usage = {
     cores: median("cores"),
@@ -205,31 +243,27 @@ function describeLimit(
     link: median("link"),
   };
   const { name = "", threadName, load } = runs.at(-1) ?? {};
-  const texts: Record<keyof Usage, string> = {
-    cores: "the machine's cores (they were",
-    generator: "the load generator (its thread was",
-    thread: `one thread of a node (${threadName} was`,
-    disk: "the disk (it was",
-    relays: "the relays that delay the links (their thread was",
-    link: "the leader's link (it was",
+  const subjects: Record<keyof Usage, string> = {
+    cores: "they were",
+    generator: "its thread was",
+    thread: `${threadName} was`,
+    disk: "it was",
+    relays: "their thread was",
+    link: "it was",
   };
   const limit = limitOf(usage);
   if (limit === "cores" && isCheaperWithMore(runs, all))
-    return { name, text: "the commands in flight (small batches kept the cores", share: usage.cores };
+    return { resource: "inFlight", subject: "small batches kept the cores", share: usage.cores };
   // In the layout single, all actors share the thread that syncs the log, and none runs during a sync.
   const withSyncs = usage.thread + usage.disk;
   if (limit === undefined && omitsWaits && threadName === "actors" && withSyncs >= fullShare)
-    return { name, text: "one thread of a node (with its syncs, actors was", share: withSyncs };
+    return { resource: "thread", subject: "with its syncs, actors was", share: withSyncs };
   // If that thread shares one core with all others, the core is idle only during its syncs.
   const isOneCore = /\bcores=1$/.test(name);
   if (limit === undefined && isOneCore && threadName === "actors" && usage.cores + usage.disk >= fullShare)
-    return { name, text: "one core (with the waits for syncs, it was", share: usage.cores + usage.disk };
-  const waiting = load === "flood" ? "the commands in flight" : "round trips or the gateway";
-  return {
-    name,
-    text: limit === undefined ? `${waiting} (the cores were only` : texts[limit],
-    share: usage[limit ?? "cores"],
-  };
+    return { resource: "core", subject: "with the waits for syncs, it was", share: usage.cores + usage.disk };
+  if (limit !== undefined) return { resource: limit, subject: subjects[limit], share: usage[limit] };
+  return { resource: load === "flood" ? "inFlight" : "roundTrips", subject: "the cores were only", share: usage.cores };
 }
 
 function listed(all: readonly string[]): string {

@@ -57,8 +57,7 @@ export function captionWarningsOf(file: RunFile): string[] {
   return [
     ...file.errors.map((error) => `Incomplete: ${error.split("\n")[0]?.slice(0, 200)}.`),
     ...(file.settings.quick === true ? ["A quick run: not a result."] : []),
-    // The output has the lists of series and the explanations.
-    ...warningsOf(file).map((warning) => warning.replace(/( \(|: |\. ).*/, ".")),
+    ...warningsOf(file).map(({ short }) => short),
   ];
 }
 

@@ -239,11 +239,7 @@ function peerLatencies({ summary }: RunFile): string {
 }
 
 function limitCell(file: RunFile, measurement: string): string {
-  return (
-    limitsOf(file)
-      .find(({ name }) => name === measurement)
-      ?.resource.replace(/^the (machine's |leader's |commands )?/, "") ?? "-"
-  );
+  return limitsOf(file).find(({ name }) => name === measurement)?.short ?? "-";
 }
 
 function hostRates(file: RunFile): string {

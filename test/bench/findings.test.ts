@@ -9,8 +9,9 @@ import type { Observation, Usage } from "../../bench/harness/journal.ts";
 import { isWarm } from "../../bench/harness/warm-up.ts";
 import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { ascend } from "../../bench/latency.ts";
-import { driftingSeries, drifts, findingsOf, limitLine, limitOf } from "../../bench/report/findings.ts";
+import { driftingSeries, drifts, findingsOf, limitLine, limitOf, limitsOf } from "../../bench/report/findings.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
+import { captionWarningsOf } from "../../bench/report/save-run.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
 import { sampleRun } from "./sample-run.ts";
 
@@ -52,6 +53,15 @@ test("a caption names the exceptions to its limit, or counts them if the names a
     limitLine(run, (name) => name.repeat(100)),
     "Limited by the commands in flight in 1 of 2 cases, by one thread of a node in 1.",
   );
+});
+
+test("limits and warnings have a short form of their own for cells and captions", (t) => {
+  const run = runOn("tmpfs (in memory)", 3, "packed", 16);
+  t.like(limitsOf(run), [
+    { name: "a", resource: "inFlight", share: 0.3, short: "in flight", long: "the commands in flight" },
+    { name: "b", resource: "thread", share: 0.97 },
+  ]);
+  t.deepEqual(captionWarningsOf(run), ["Not warm.", "The ledgers were in memory, where syncs cost nothing."]);
 });
 
 test("the limit is the exhausted resource", (t) => {

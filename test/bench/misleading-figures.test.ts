@@ -18,7 +18,9 @@ const published = (name: string) => mustHave(readRun(join(publishedFolder, `${na
 
 test("other programs get a warning at steady rates and in a recovery, but the gateway is none of them", (t) => {
   const warningsWith = (conditions: object) =>
-    warningsOf(sampleRun("latency", { conditions: { clusters: [], warmUps: [], observations: [], ...conditions } }));
+    warningsOf(
+      sampleRun("latency", { conditions: { clusters: [], warmUps: [], observations: [], ...conditions } }),
+    ).map(({ long }) => long);
   const warning = ["Other programs used up to 79 % of the machine."];
   const seen = { name: "library", load: "sustained", otherPrograms: 0.79 };
   t.deepEqual(warningsWith({ observations: [seen] }), warning);
@@ -34,7 +36,9 @@ test("other programs get a warning once they can move the median of a flood", (t
   const warningsWith = (...shares: number[]) => {
     const flood = at(published("flood").conditions?.observations ?? [], 0);
     const observations = shares.map((otherPrograms) => ({ ...flood, otherPrograms }));
-    return warningsOf(sampleRun("flood", { conditions: { clusters: [], warmUps: [], observations } }));
+    return warningsOf(sampleRun("flood", { conditions: { clusters: [], warmUps: [], observations } })).map(
+      ({ long }) => long,
+    );
   };
   t.deepEqual(warningsWith(0.1, 0.5, 0.2), []);
   for (const shares of [[0.5], [0.1, 0.5], [0.1, 0.5, 0.21]])
