@@ -53,6 +53,8 @@ export type BenchClusterOptions = {
   readonly openMax?: number | undefined;
   /** Of the clients; as the library chooses unless given. */
   readonly signingThreads?: number | undefined;
+  /** The `timeoutScale` that the delays of its links need. The user's own timeouts override it. */
+  readonly networkScale?: number;
   /** The first port on `hosts`. */
   readonly basePort?: number | undefined;
   /** Settings that the measurement depends on. */
@@ -192,9 +194,7 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
   const application = options.application === undefined ? {} : { application: options.application };
   if (checkout === ownRoot) {
     const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
-    const given = options.set.findLast((setting) => setting.startsWith("consensus.timeoutScale="));
-    // The clients need the scale that the user sets for the nodes.
-    const timeoutScale = given === undefined ? undefined : Number(given.split("=")[1]);
+    const timeoutScale = chooseScale(options, sharingOf({ nodes, ...where })?.timeoutScale ?? 1);
     const sharing = sharingOf({ nodes, timeoutScale, ...where });
     if (sharing !== undefined)
       process.stderr.write(`${sharingText({ ...sharing, layout: options.layout ?? sharing.layout })}\n`);
@@ -215,6 +215,17 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
   const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0, ...application });
   await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
   return findCluster(dir);
+}
+
+/** The `timeoutScale` of nodes and clients; undefined leaves the choice to `juno init`, which takes `usual`. */
+function chooseScale({ set, networkScale = 1 }: BenchClusterOptions, usual: number): number | undefined {
+  const given = (key: string) => set.findLast((setting) => setting.startsWith(`consensus.${key}=`))?.split("=")[1];
+  if (given("timeoutScale") !== undefined) return Number(given("timeoutScale"));
+  if (given("electionTimeoutMs") !== undefined || networkScale <= usual) return undefined;
+  process.stderr.write(
+    `For these round trips, nodes and clients run with timeoutScale ${networkScale}. To change it: --set consensus.timeoutScale=N\n`,
+  );
+  return networkScale;
 }
 
 async function runJuno({ checkout, signal }: BenchClusterOptions, args: readonly string[]): Promise<void> {

@@ -1,9 +1,9 @@
 /** A sweep measures each combination of the listed values, a *variant*, on a cluster of its own. */
 
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { faultyMax } from "../../wire/quorum.ts";
-import { delayLinks } from "../links/delay-links.ts";
+import { relayOptions } from "../links/delay-links.ts";
+import { equalDelays } from "../regions/regions.ts";
 import type { Settings } from "../report/run-file.ts";
 import { labelled } from "../report/series.ts";
 import { type BenchCluster, type Host, startBenchCluster, startLoadedCluster } from "./bench-cluster.ts";
@@ -153,11 +153,9 @@ async function startCluster(
   const workload = { ...use.workload, payload };
   const options = { name: label, nodes, threads, gateway, set, engine, signal, journal };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
-  const prepare = (layout: ClusterLayout): Promise<void> =>
-    delayLinks(layout, { delayMs: delay, host: network?.address ?? "127.0.0.1" }, cleaning);
-  // Signing threads would count as time of the relays (observe.ts).
-  const signingThreads = delay > 0 ? 0 : undefined;
-  const local = { ...options, prepare, signingThreads, ...(network && { hosts: network.hosts }) };
+  const relays = relayOptions(delay > 0 ? equalDelays(delay) : undefined, cleaning, network?.address);
+  const { signingThreads } = relays;
+  const local = { ...options, ...relays, ...(network && { hosts: network.hosts }) };
   if (workload.generators !== undefined && use.feed === undefined) {
     const { application, keys: clients } = workload;
     const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));

@@ -5,34 +5,58 @@ import { Worker } from "node:worker_threads";
 import { readClientConfig, renderClientConfig } from "../../config/client-config.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readNodeConfig, renderNodeConfig } from "../../config/node-config.ts";
-import { mustHave } from "../harness/bench-cluster.ts";
+import { type BenchClusterOptions, mustHave } from "../harness/bench-cluster.ts";
 import { moduleFile } from "../harness/installation.ts";
-import type { RelayJob } from "./relay-thread.ts";
+import { advisedScale, delayMsBetween, type Regions } from "../regions/regions.ts";
+import type { RelayJob, Route } from "./relay-thread.ts";
 
-/** Rewrites the configurations of these nodes and clients. */
-export async function delayLinks(
+/** The options of a cluster in these regions; none without regions. The relays listen at `host`, and end with `relays`. */
+export function relayOptions(
+  regions: Regions | undefined,
+  relays: AsyncDisposableStack,
+  host = "127.0.0.1",
+): Pick<BenchClusterOptions, "prepare" | "signingThreads" | "networkScale"> {
+  if (regions === undefined) return {};
+  return {
+    prepare: (layout) => delayLinks(layout, regions, { host }, relays),
+    // Signing threads would count as time of the relays (observe.ts).
+    signingThreads: 0,
+    networkScale: advisedScale(regions),
+  };
+}
+
+type Target = { readonly id: number; readonly url: string };
+
+/** Rewrites the configurations of these nodes and clients. Connections with the same route share a relay. */
+async function delayLinks(
   layout: ClusterLayout,
+  regions: Regions,
   workerData: RelayJob,
   relays: AsyncDisposableStack,
 ): Promise<void> {
-  if (workerData.delayMs === 0) return;
   const thread = new Worker(moduleFile("bench/links/relay-thread"), { workerData });
   relays.defer(async () => void (await thread.terminate()));
   const ports = new Map<string, number>();
-  const relayed = async <Target extends { readonly url: string }>(targets: readonly Target[]): Promise<Target[]> => {
-    for (const { url } of targets.filter((target) => !ports.has(target.url))) {
-      thread.postMessage(url);
-      const [port] = await once(thread, "message");
-      ports.set(url, port);
+  const relayed = async <Item extends Target>(from: number, targets: readonly Item[]): Promise<Item[]> => {
+    const rewritten: Item[] = [];
+    for (const target of targets) {
+      const route: Route = { url: target.url, delayMs: delayMsBetween(regions, from, target.id) };
+      const key = JSON.stringify(route);
+      if (!ports.has(key)) {
+        thread.postMessage(route);
+        const [port] = await once(thread, "message");
+        ports.set(key, port);
+      }
+      rewritten.push({ ...target, url: `tcp://${workerData.host}:${ports.get(key)}` });
     }
-    return targets.map((target) => ({ ...target, url: `tcp://${workerData.host}:${ports.get(target.url)}` }));
+    return rewritten;
   };
   for (const { config: file } of layout.nodes) {
     const config = mustHave(readNodeConfig(file, {}, {}));
-    writeFileSync(file, renderNodeConfig({ ...config, peers: await relayed(config.peers) }));
+    writeFileSync(file, renderNodeConfig({ ...config, peers: await relayed(config.node.id, config.peers) }));
   }
   for (const { config: file } of layout.clients) {
     const config = mustHave(readClientConfig(file, {}, {}));
-    writeFileSync(file, renderClientConfig({ ...config, nodes: await relayed(config.nodes) }));
+    writeFileSync(file, renderClientConfig({ ...config, nodes: await relayed(config.client.id, config.nodes) }));
   }
 }
