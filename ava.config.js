@@ -2,13 +2,10 @@ import { availableParallelism, constants, getPriority, setPriority, tmpdir, user
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { entryFiles } from "./test/together/groups.ts";
+import { byStart, selectionOfRun } from "./test/together/selection.ts";
 
 // Gateways lower their own priority. All tests run at that priority, so that other test files cannot starve a gateway.
 setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
-
-/** These take a minute or more. They start first, so that no processor is idle at the end. */
-const longest =
-  /\/together\/|\/(history|forgery|kill-cycles|markers|hand-overs|worst-leader|liars|mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[234]|going-back|mixed-cluster|under-load(-older)?|wrong-checkpoints)\.test\.ts$/;
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 
@@ -31,13 +28,13 @@ const environmentVariables = {
 };
 
 export default {
-  files: entryFiles(process.env.JUNO_TESTS ?? "files"),
+  files: selectionOfRun === undefined ? ["test/**/*.test.ts"] : entryFiles(selectionOfRun),
   require: isCheck ? ["./test/together/before-file.ts"] : [],
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,
   // Files with clusters often wait, so one more file keeps the processors busy. Further ones would only keep more idle nodes running.
   concurrency: availableParallelism() + 1,
-  sortTestFiles: (a, b) => Number(longest.test(b)) - Number(longest.test(a)) || a.localeCompare(b),
+  sortTestFiles: byStart,
   timeout: "4m",
 };

@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["quick", "slow"]' || '["release"]') }}
+        stage: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["quick", "slow --part 1/4", "slow --part 2/4", "slow --part 3/4", "slow --part 4/4"]' || '["release"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

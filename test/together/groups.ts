@@ -1,11 +1,12 @@
 /**
- * Which test files share a process in the quick tier. For most of them, loading Juno and compiling its hot code takes longer than their
+ * Which test files share a process. For most of them, loading Juno and compiling its hot code takes longer than their
  * tests. `npx ava FILE` runs any of them alone.
  */
 
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { matchesGlob } from "node:path";
-import { slowFiles } from "./slow-files.ts";
+import { matching, type Selection, selectFiles } from "./selection.ts";
+import { areas } from "./slow-files.ts";
 
 const root = new URL("../..", import.meta.url);
 
@@ -23,36 +24,28 @@ export type Group = keyof typeof groups;
 const needsOwnProcess =
   /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|queryObjects|process\.env\.\w+ =|chdir/;
 
-export const engineFolders: readonly string[] = ["consensus", "actors", "client", "pools", "wire", "transport"];
-
-/** "engine" is the part of the quick tier in `engineFolders`. "tools" is the part of the slow tier that uses optional programs. */
-export function filesOfTier(tier: string): string[] {
-  const matching = (patterns: readonly string[]) =>
-    globSync(
-      patterns.map((pattern) => `test/${pattern}.test.ts`),
-      { cwd: root },
-    ).sort();
-  const { long, withTools, inBoth } = slowFiles;
-  if (tier === "tools") return matching(withTools);
-  if (tier === "slow") return matching([...long, ...withTools, ...inBoth]);
-  const slow = new Set(matching([...long, ...withTools]));
-  const patterns = tier === "engine" ? engineFolders.map((folder) => `${folder}/**/*`) : ["**/*"];
-  return matching(patterns).filter((file) => !slow.has(file));
+/** The selected files that share a process, each with its group. */
+function groupsByFile(selection: Selection): Map<string, string> {
+  const isQuick = selection.tier === "quick" || selection.tier === "engine";
+  const together = new Set(matching(Object.values(areas).flatMap((area) => area.together)));
+  const byFile = new Map<string, string>();
+  for (const file of selectFiles(selection).filter((file) => isQuick || together.has(file))) {
+    const [group] = Object.entries(groups).find(([, glob]) => matchesGlob(file, glob)) ?? [];
+    if (group !== undefined && !needsOwnProcess.test(readFileSync(new URL(file, root), "utf8")))
+      byFile.set(file, group);
+  }
+  return byFile;
 }
 
-function groupOf(file: string): string | undefined {
-  const [group] = Object.entries(groups).find(([, glob]) => matchesGlob(file, glob)) ?? [];
-  return group === undefined || needsOwnProcess.test(readFileSync(new URL(file, root), "utf8")) ? undefined : group;
+export function filesOf(group: Group, selection: Selection): string[] {
+  return [...groupsByFile(selection)].filter(([, name]) => name === group).map(([file]) => file);
 }
 
-export function filesOf(group: Group, tier: string): string[] {
-  return filesOfTier(tier).filter((file) => groupOf(file) === group);
-}
-
-/** The files that ava starts a process for. With "files", the command line chooses among all. */
-export function entryFiles(tier: string): string[] {
-  if (tier === "files") return ["test/**/*.test.ts"];
-  if (tier !== "quick" && tier !== "engine") return filesOfTier(tier);
-  const entryOf = (file: string, group = groupOf(file)) => (group === undefined ? file : `test/together/${group}.ts`);
-  return [...new Set(filesOfTier(tier).map((file) => entryOf(file)))];
+/** The files that ava starts a process for. */
+export function entryFiles(selection: Selection): string[] {
+  const byFile = groupsByFile(selection);
+  const entries = selectFiles(selection).map((file) =>
+    byFile.has(file) ? `test/together/${byFile.get(file)}.ts` : file,
+  );
+  return [...new Set(entries)];
 }

@@ -19,7 +19,7 @@ export function enterFile(file: string): void {
 }
 
 /** On Linux it includes children that have ended: fields 16 and 17 of proc_pid_stat(5), in hundredths of a second. */
-function cpuMs(): number {
+export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   const stat = existsSync("/proc/self/stat") ? readFileSync("/proc/self/stat", "utf8") : "";
   const ticks = stat.slice(stat.lastIndexOf(")")).split(" ").slice(14, 16);

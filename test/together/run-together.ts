@@ -5,12 +5,13 @@ import test from "ava";
 import { type Declared, declared } from "./declared.ts";
 import { filesOf, type Group } from "./groups.ts";
 import { enterFile } from "./progress.ts";
+import { selectionOfRun } from "./selection.ts";
 
 export async function runTogether(group: Group): Promise<void> {
   const url = new URL("declared.ts", import.meta.url).href;
   registerHooks({ resolve: (specifier, context, next) => next(specifier === "ava" ? url : specifier, context) });
   const byFile = new Map<string, Declared[]>();
-  for (const file of filesOf(group, process.env.JUNO_TESTS ?? "quick")) {
+  for (const file of filesOf(group, selectionOfRun ?? { tier: "quick" })) {
     enterFile(file);
     await import(new URL(`../../${file}`, import.meta.url).href);
     if (declared.length === 0) throw new Error(`${file} declares no test`);

@@ -1,39 +1,88 @@
-/** The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. All other files are in the quick tier. */
+/**
+ * The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. They take five seconds or more, or use an
+ * optional program. All files that are not named here are in the quick tier.
+ */
 
-/** These take too long for the quick tier. `./scripts/test.sh --times` shows the time of each file. */
-const long = [
-  "actors/message-costs",
-  "books/{organisation,overlaps,released-module,routes,verbs}",
-  "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
-  "deals/{gateways,mishaps,simulation}",
-  "e2e/*",
-  "fuzz/targets",
-  "gateway/{calls,exports,keys,new-gateway,reads,tables,wishes}",
-  "history/history",
-  "hopper/check/{conservation,forgery}",
-  "hopper/finance/{open-items,state}",
-  "hopper/run/{costs,flags,hazards}",
-  "hopper/soundness/search",
-  "hopper/std/{deletion,records}",
-  "hopper/values/changed",
-  "kept-history/{gaps,generated,recovery}",
-  "liars/{canaries,old-backup}",
-  "liars/mutators/byzz-fuzz",
-  "model/*",
-  "mutants/*",
-  "operator/*",
-  "package/*",
-  "pages/operating-*",
-  "pages/benchmarking",
-  "pages/help/*",
-  "pools/{simd,wasm-build}",
-  "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,simulator,worst-leader}",
-  "state-machine/total/{bounds,log-alone,prices}",
-  "upgrades/*",
-];
+/** Each file in `alone` gets its own process. Files in `together` are shorter, and share one where groups.ts allows it. */
+type Area = { readonly alone: readonly string[]; readonly together: readonly string[] };
 
-/** These use a program that a machine may lack. `.ci/run release` also runs them without it. */
-const withTools = [
+/** A file belongs to the first area that names it. */
+export const areas: Readonly<Record<string, Area>> = {
+  simulator: {
+    alone: [
+      "actors/message-costs",
+      "liars/{canaries,liars,old-backup}",
+      "liars/mutators/byzz-fuzz",
+      "model/*",
+      "mutants/*",
+      "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,schedules,simulator,worst-leader}",
+    ],
+    together: [],
+  },
+  language: {
+    alone: [
+      "e2e/{application*,contracts}",
+      "hopper/check/{conservation,forgery}",
+      "hopper/finance/{open-items,state}",
+      "hopper/run/{costs,hazards}",
+      "hopper/soundness/search",
+      "hopper/std/{deletion,records}",
+      "hopper/tools/editor",
+      "hopper/values/changed",
+      "pages/help/{contracts,hopper}",
+      "state-machine/total/{bounds,log-alone,prices}",
+    ],
+    together: [],
+  },
+  gateway: {
+    alone: [
+      "books/{banks,organisation,overlaps,released-module,round-trips,routes,verbs}",
+      "chaos/http-flood",
+      "deals/{gateways,mishaps,simulation}",
+      "e2e/{gateway,payments,receipt-trust,receipts}",
+      "gateway/{callers,calls,exports,https,keys,new-gateway,reads,tables,wishes}",
+      "gateway/console/{console,explorer}",
+      "history/history",
+      "kept-history/{gaps,generated,recovery}",
+      "pages/clients",
+    ],
+    together: [],
+  },
+  bench: {
+    alone: ["bench/{peers,shaped}", "e2e/bench-*", "pages/help/bench"],
+    together: [],
+  },
+  operations: {
+    alone: [
+      "cluster/{outage,prometheus}",
+      "cluster/files/key-file",
+      "cluster/ops/export/{compose,kubernetes,systemd}",
+      "e2e/{authority,configuration,demo,founding,members,new-cluster,protected-keys,recovery,up}",
+      "operator/*",
+      "pages/help/*",
+      "pages/operating-*",
+    ],
+    together: [],
+  },
+  nodes: {
+    alone: [
+      "chaos/{abandoned-run,corruption,floods,repeats,scenario}",
+      "e2e/*",
+      "fuzz/targets",
+      "ledger/faults/{disk-faults,power-cuts}",
+      "pools/{simd,wasm-build}",
+      "transport/{nngcat,tls}",
+    ],
+    together: [],
+  },
+  releases: {
+    alone: ["package/*", "upgrades/*"],
+    together: [],
+  },
+};
+
+/** These slow files use a program that a machine may lack. `.ci/run release` also runs them without it. */
+export const withTools: readonly string[] = [
   "bench/{peers,shaped}",
   "books/{round-trips,banks}",
   "cluster/{outage,prometheus}",
@@ -48,14 +97,11 @@ const withTools = [
   "pages/clients",
   "pages/operating-ledger",
   "transport/{nngcat,tls}",
-  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load,under-load-older}",
+  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
 ];
 
 /** The quick tier runs these too, with fewer cases. */
-const inBoth = ["liars/liars", "sim/schedules"];
+export const inBoth: readonly string[] = ["liars/liars", "sim/schedules"];
 
-export const slowFiles: Readonly<Record<"long" | "withTools" | "inBoth", readonly string[]>> = {
-  long,
-  withTools,
-  inBoth,
-};
+/** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
+export const repeats: readonly string[] = ["hopper/run/flags", "pages/benchmarking", "upgrades/*-older"];
