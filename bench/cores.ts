@@ -5,6 +5,7 @@
  */
 
 import { availableProcessors } from "../config/available-processors.ts";
+import { juno } from "../config/juno-command.ts";
 import { type Plan, validatorWorkload, xNameOf } from "./cores/entrants.ts";
 import { clusterInFlight } from "./cores/equal-work.ts";
 import {
@@ -86,7 +87,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
     throw new Error("these parts do not apply to this workload, layout or system; leave out --only");
   session.plan(settings, seconds);
   if (flags.only === undefined && !flags.quick)
-    session.say(`For a run of five minutes: juno bench cores ${shortCoresFlags}`);
+    session.say(`For a run of five minutes: ${juno} bench cores ${shortCoresFlags}`);
   await takeTurns(turns, session);
   if (parts.includes("pool")) await measurePool(plan, results.addRates, session);
   const feeder = usable.ok && Math.max(...plan.nodeCounts) < cores ? "runs on other cores" : "shares its cores";

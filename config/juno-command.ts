@@ -5,7 +5,7 @@ export const juno: string = commandOf(process.env);
 
 export function commandOf(env: Readonly<Record<string, string | undefined>>): string {
   if (env.npm_lifecycle_event === "juno") return "npm run juno --";
-  if (env.npm_command === "exec" && /^"?juno\b/.test(env.npm_lifecycle_script ?? "")) return "npx juno";
+  if (env.npm_command === "exec" && /^["']?juno\b/.test(env.npm_lifecycle_script ?? "")) return "npx juno";
   return env.juno_script === undefined ? "juno" : shellWord(env.juno_script);
 }
 

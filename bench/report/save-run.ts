@@ -1,6 +1,7 @@
 /** Writes a run's files and pictures. An incomplete run never replaces a complete one. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { commandLine } from "../../config/juno-command.ts";
 import { readRun } from "../compare.ts";
 import { installCommand, isInstalled } from "../harness/installation.ts";
 import type { Journal } from "../harness/journal.ts";
@@ -100,7 +101,7 @@ export async function drawPictures(folder: string, pictures: readonly Picture[],
   const advice = drawingAdvice();
   if (advice !== undefined) {
     say(advice);
-    say(`Then draw this run with: juno bench plot ${folder}`);
+    say(`Then draw this run with: ${commandLine("bench", "plot", folder)}`);
     return pictures.map(({ name, spec }) => {
       const path = join(folder, `${name}.vl.json`);
       writeFileSync(path, `${JSON.stringify(spec)}\n`);

@@ -9,6 +9,7 @@ import { newestKnown } from "../../config/files/known-configuration.ts";
 import { writePrivateFile } from "../../config/files/private-file.ts";
 import { dealFolderOf, type GatewayConfig, readGatewayConfig } from "../../config/gateway-config.ts";
 import { type Identity, readClientIdentity } from "../../config/identity.ts";
+import { juno } from "../../config/juno-command.ts";
 import { type DealFolder, openDealFolder } from "../../gateway/deals/cards.ts";
 import { GatewayError, StillPending } from "../../sdk/errors.ts";
 import type { Gateway, RequestOptions } from "../../sdk/http.ts";
@@ -115,7 +116,7 @@ export function dealGateway(context: Context, flags: RemoteFlags): Gateway {
 
 function ownGateway(context: Context, flags: RemoteFlags): RemoteFlags {
   const { config, folder } = partyFiles(context, flags);
-  if (folder.own().length === 0) throw new Stop("this gateway has no deals yet; begin with juno deal card");
+  if (folder.own().length === 0) throw new Stop(`this gateway has no deals yet; begin with ${juno} deal card`);
   const { tokenFile = join(folder.path, "token") } = flags;
   return { ...flags, tokenFile, gateway: config.gateway.listen };
 }

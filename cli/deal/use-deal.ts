@@ -3,6 +3,7 @@
 import { basename, extname } from "node:path";
 import { unreadable } from "../../config/files/because.ts";
 import { readFileUpTo, readTextFile } from "../../config/files/text-file.ts";
+import { juno } from "../../config/juno-command.ts";
 import { hashForm } from "../../deals/items.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
@@ -60,7 +61,7 @@ async function findDeal(gateway: Gateway, id: string): Promise<Deal> {
   for await (const one of dealsOf(gateway).list()) if (one.id.startsWith(id)) found.add(one.id);
   const [only] = found;
   if (only === undefined || found.size > 1)
-    throw new Stop(`${found.size} deals begin with ${id}; juno deal list shows all`);
+    throw new Stop(`${found.size} deals begin with ${id}; ${juno} deal list shows all`);
   return dealOf(gateway, only);
 }
 
@@ -206,7 +207,7 @@ async function sealOf(steps: AsyncIterable<DealStep> | readonly DealStep[], want
   const seals = new Set<string>();
   for await (const { documents } of steps) for (const { name, seal } of documents) if (name === wanted) seals.add(seal);
   const [only] = seals;
-  if (only === undefined) throw new Stop(`no stored document has the name ${wanted}; juno deal show lists them`);
+  if (only === undefined) throw new Stop(`no stored document has the name ${wanted}; ${juno} deal show lists them`);
   if (seals.size > 1)
     throw new Stop(
       `${seals.size} documents have the name ${wanted}; give one of their seals: ${[...seals].join(", ")}`,
@@ -266,7 +267,7 @@ export const restore: Verb<ReadFlags, []> = verb(async (context, flags) => {
         ? `${erasedBy.map(nameOf).join(" and ")} ${erasedBy.length > 1 ? "have" : "has"} erased`
         : "no partner has sent";
     const again = (seal: string): string =>
-      `  declared as erased by this party, but stored here; to erase it: juno deal erase ${id} ${seal === id ? "--all" : seal}`;
+      `  declared as erased by this party, but stored here; to erase it: ${juno} deal erase ${id} ${seal === id ? "--all" : seal}`;
     const standing = missing ? `INCOMPLETE: ${why} ${missing}` : state === "open" ? "complete" : state;
     return [`${id}  last step ${steps}  ${standing}`, ...eraseAgain.map(again)];
   });

@@ -1,6 +1,6 @@
 /** `juno hopper cost`: shows the gas that each command used in its module's tests. */
 
-import { juno } from "../../config/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
 import { type CommandCost, costsOf } from "../../hopper/tools/costs.ts";
 import { testModule } from "../../hopper/tools/test-module.ts";
@@ -39,7 +39,7 @@ export function hopperCost(this: Context, { output }: HopperCostFlags, ...files:
     fail(
       this,
       exitCodes.failed,
-      `${failing.length} tests of ${file} fail, so their costs are incomplete; see: ${juno} hopper test ${file}`,
+      `${failing.length} tests of ${file} fail, so their costs are incomplete; see: ${commandLine("hopper", "test", file)}`,
     );
   }
   const silent = tested.filter(({ costs }) => costs.length === 0).map(({ file }) => file);

@@ -1,7 +1,7 @@
 /** `juno hopper fmt`: formats modules. */
 import { writeFileSync } from "node:fs";
 import { readSource } from "../../client/find-source.ts";
-import { juno } from "../../config/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -23,7 +23,7 @@ export function hopperFmt(this: Context, { check }: HopperFmtFlags, ...files: re
       fail(
         this,
         exitCodes.failed,
-        `${file} has characters that are not part of the language; to see where: ${juno} hopper check ${file}`,
+        `${file} has characters that are not part of the language; to see where: ${commandLine("hopper", "check", file)}`,
       );
       return;
     }

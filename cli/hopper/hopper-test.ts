@@ -1,6 +1,6 @@
 /** `juno hopper test`: runs the tests and laws of modules. */
 
-import { juno } from "../../config/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { untakenBranches } from "../../hopper/tools/branch-coverage.ts";
 import type { LoadedModule } from "../../hopper/tools/load-modules.ts";
 import { linesOf, positionAt } from "../../hopper/tools/places.ts";
@@ -50,7 +50,7 @@ function showTested(
       .split("\n")
       .map((line) => `    ${line}`);
   };
-  const repeat = `to repeat it: ${juno} hopper test ${file} --seed ${seed} --runs ${runs}`;
+  const repeat = `to repeat it: ${commandLine("hopper", "test", file)} --seed ${seed} --runs ${runs}`;
   const lines = [`${file}: ${module.path}`];
   for (const { name, flaw, gasUsed } of tests) {
     lines.push(`  ${flaw === undefined ? "ok  " : "FAIL"}  ${name} (${gasUsed} gas)`);

@@ -11,7 +11,7 @@ import { authorityKeyFile, findClusterTls, tlsPathsIn, writeKey } from "../../cl
 import { because } from "../../config/files/because.ts";
 import { readMemberFolders } from "../../config/files/member-folders.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
-import { juno } from "../../config/juno-command.ts";
+import { commandLine, juno } from "../../config/juno-command.ts";
 import type { TlsPaths } from "../../config/settings/tls-setting.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -71,7 +71,7 @@ function dropFormer(site: Site): string {
   const isSigned = (file: string): boolean =>
     certificatesIn(readTextFile(file)).some((one) => certificatesIn(ca).some(({ publicKey }) => one.verify(publicKey)));
   const old = site.members.map(({ cert }) => cert).filter((file) => existsSync(file) && !isSigned(file));
-  if (old.length > 0) throw new Error(`members would be locked out. First: ${juno} keys certify ${old.join(" ")}`);
+  if (old.length > 0) throw new Error(`members would be locked out. First: ${commandLine("keys", "certify", ...old)}`);
   trust(site, ca);
   rmSync(formerFile(site));
   return "After that, new connections with certificates of the old authority are refused";

@@ -286,7 +286,7 @@ function departures(rows: readonly StatusRow[]): string[] {
     const { index, ownHash, agreedHash, dump } = status.left;
     const hashes = ownHash === "" ? "" : ` (${ownHash.slice(0, 8)}, agreed on: ${agreedHash.slice(0, 8)})`;
     const kept = dump === "" ? "" : `, kept in ${dump}`;
-    const text = `${status.name} HAS LEFT: its state diverged at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then juno rejoin`;
+    const text = `${status.name} HAS LEFT: its state diverged at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then ${juno} rejoin`;
     return [printable(text)];
   });
 }

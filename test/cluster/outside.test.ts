@@ -15,7 +15,8 @@ import { sampleStatus } from "./sample-status.ts";
 test("hints name the command as this person can type it", (t) => {
   t.is(commandOf({ juno_script: "./scripts/juno.sh" }), "./scripts/juno.sh");
   t.is(commandOf({ npm_lifecycle_event: "juno", npm_command: "run" }), "npm run juno --");
-  t.is(commandOf({ npm_command: "exec", npm_lifecycle_script: "juno up" }), "npx juno");
+  for (const script of ["juno up", '"juno"', "'juno'"])
+    t.is(commandOf({ npm_command: "exec", npm_lifecycle_script: script }), "npx juno");
   t.is(commandOf({ npm_command: "exec", npm_lifecycle_script: "ava" }), "juno");
   t.is(commandOf({}), "juno");
   t.is(commandLine("repl", "--dir", "/tmp/my ledger"), `${juno} repl --dir '/tmp/my ledger'`);
