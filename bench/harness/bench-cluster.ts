@@ -21,7 +21,7 @@ import type { Checked } from "../../wire/types.ts";
 import { labelled } from "../report/series.ts";
 import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
 import type { ClusterRecord, Journal } from "./journal.ts";
-import { environmentWithoutSettings, type Machine, machineAt, type NodeReading } from "./machine.ts";
+import { environmentWithoutSettings, type Logged, type Machine, machineAt, type NodeReading } from "./machine.ts";
 import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
@@ -40,6 +40,8 @@ export type BenchClusterOptions = {
   readonly threads?: number | undefined;
   /** 1 unless given. */
   readonly clients?: number;
+  /** Further clients after these, which send no load. */
+  readonly spareClients?: number;
   /** Adds the configuration of a gateway, and one more client for it. */
   readonly gateway?: boolean;
   /** As each node chooses unless given. */
@@ -87,8 +89,8 @@ export type BenchCluster = AsyncDisposable & {
   readonly kill: (node: number, by: "SIGKILL" | "SIGTERM") => number;
   /** Stops a node and starts it again, as this checkout if one is given. Returns the seconds from its start until it listens. */
   readonly restart: (node: number, checkout?: string) => Promise<number>;
-  /** Stops a node, audits its log, and counts the clients' commands after a log index. */
-  readonly audit: (node: number, after: number) => Promise<number>;
+  /** Stops a node, audits its log, and counts each client's commands after a log index. */
+  readonly audit: (node: number, after: number) => Promise<Logged[]>;
   /** Stops all processes and removes the folder; may be called again. */
   readonly stop: () => Promise<void>;
 };
@@ -202,7 +204,7 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
       timeoutScale,
       dir,
       nodes,
-      clients,
+      clients: clients + (options.spareClients ?? 0),
       engine,
       gateway,
       ...where,

@@ -90,11 +90,12 @@ export async function startGenerators(
       (work) =>
         unlessAborted(call(work), signal),
   );
-  const owners = mustHave(readGenesisFile(layout.genesis)).genesis.clients.map(({ publicKey }) => ownerOf(publicKey));
+  const { genesis } = mustHave(readGenesisFile(layout.genesis));
+  const owners = genesis.clients.slice(0, workload.keys).map(({ publicKey }) => ownerOf(publicKey));
   await Promise.all(
     calls.map((call, place) => {
       const share = { place, places: calls.length };
-      const names = clientsOf(layout.clients, share).map(({ name }) => name);
+      const names = clientsOf(layout.clients.slice(0, workload.keys), share).map(({ name }) => name);
       const openMax = workload.isOneClient ? partOf(scaledLimits().requestsMax, share) : undefined;
       return call((generator) => generator.connect(names, openMax));
     }),

@@ -10,6 +10,8 @@ export type ClusterRecord = {
   handOvers: number;
   /** As in an observation, for a cluster that has none. */
   otherPrograms?: number;
+  /** If it had a faulty member: a heading, and sentences that say what happened. */
+  story?: { readonly title: string; readonly lines: readonly string[] };
 };
 
 /** How much of each resource a measurement has used, from 0 to 1. */

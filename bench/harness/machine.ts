@@ -5,17 +5,17 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import { auditInParallel } from "../../cli/storage/parallel-audit.ts";
 import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
+import { availableProcessors } from "../../config/available-processors.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { CommittedCommand } from "../../ledger/audit/audit.ts";
-import { auditFilesInSteps } from "../../ledger/audit/audit-files.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { junoEntry } from "./installation.ts";
 import { namedThreadsMs, processUs, threadsObstacle } from "./thread-times.ts";
-import { yieldToSignals } from "./yield-to-signals.ts";
 
 type Start = {
   /** As for `--set`. */
@@ -33,6 +33,9 @@ export type NodeReading = {
   readonly coresIdleMs: number;
 };
 
+/** One client's entries in a log: distinct commands, and further copies of them, which must take no effect. */
+export type Logged = { commands: number; repeats: number };
+
 /** Each function takes a node's name. */
 export type Machine = {
   /** Starts a node, and resolves with the reason when it has ended. */
@@ -44,8 +47,8 @@ export type Machine = {
   readonly log: (name: string) => Promise<string>;
   /** Signals at once, and waits for the end. */
   readonly stop: (name: string, by: "SIGKILL" | "SIGTERM") => Promise<void>;
-  /** Audits a stopped node's log, and counts the clients' commands after a log index. */
-  readonly audit: (name: string, after: number) => Promise<number>;
+  /** Audits a stopped node's log, and counts each client's commands after a log index. */
+  readonly audit: (name: string, after: number) => Promise<Logged[]>;
 };
 
 export const canSuspend: boolean = process.platform !== "win32";
@@ -126,24 +129,31 @@ export function watchOtherPrograms(): (childrenMs: number) => number {
   };
 }
 
-async function countAudited(dir: string, name: string, after: number, signal: AbortSignal): Promise<number> {
+async function countAudited(dir: string, name: string, after: number, signal: AbortSignal): Promise<Logged[]> {
   const founding = readGenesisFile(join(dir, "genesis.json"));
   if (!founding.ok) throw new Error(founding.reason);
   const { genesis } = founding.value;
   const seen = genesis.clients.map(() => new Set<number>());
-  let count = 0;
+  const counts = genesis.clients.map((): Logged => ({ commands: 0, repeats: 0 }));
   const onCommitted = ({ index, client, request }: CommittedCommand): void => {
-    // Validators' reports are not counted, nor are repeats, which take no effect.
-    if (index > after && seen[client]?.has(request) === false) count++;
+    signal.throwIfAborted();
+    // Validators' reports are not counted.
+    const logged = counts[client];
+    if (index > after && logged !== undefined) logged[seen[client]?.has(request) ? "repeats" : "commands"]++;
     seen[client]?.add(request);
   };
-  const { verify } = await loadEngine("simd");
-  const steps = auditFilesInSteps({ files: [join(dir, name, "data", "ledger.sqlite")], genesis, verify, onCommitted });
-  let step = steps.next();
-  for (; !step.done; step = steps.next()) await yieldToSignals(signal);
-  if (!step.value.ok) throw new Error(`the audit of ${name} failed: ${step.value.reason}`);
-  if (step.value.first > 1) throw new Error(`${name} has pruned its log; leave out --audit or log.keepEntries`);
-  return count;
+  const engine = "simd";
+  const { verify } = await loadEngine(engine);
+  const files = [ledgerFileOf(dir, name)];
+  const report = await auditInParallel({ files, genesis, verify, onCommitted, engine, threads: availableProcessors() });
+  signal.throwIfAborted();
+  if (!report.ok) throw new Error(`the audit of ${name} failed: ${report.reason}`);
+  if (report.first > 1) throw new Error(`${name} has pruned its log; leave out --audit or log.keepEntries`);
+  return counts;
+}
+
+export function ledgerFileOf(dir: string, name: string): string {
+  return join(dir, name, "data", "ledger.sqlite");
 }
 
 /** Nodes get the environment's settings as flags, which the run file records (node-settings.ts). */

@@ -6,7 +6,13 @@ import { relayOptions } from "../links/delay-links.ts";
 import { equalDelays } from "../regions/regions.ts";
 import type { Settings } from "../report/run-file.ts";
 import { labelled } from "../report/series.ts";
-import { type BenchCluster, type Host, startBenchCluster, startLoadedCluster } from "./bench-cluster.ts";
+import {
+  type BenchCluster,
+  type BenchClusterOptions,
+  type Host,
+  startBenchCluster,
+  startLoadedCluster,
+} from "./bench-cluster.ts";
 import type { SweepFlags } from "./flags.ts";
 import { generatorOf, type LoadGenerator } from "./generator.ts";
 import { startGenerators } from "./generator-calls.ts";
@@ -79,6 +85,8 @@ export type SweptCluster = BenchCluster & Generated & { readonly driver?: Driver
 export type Use = Pick<SweepFlags, "threads" | "audit"> & {
   readonly workload: Workload;
   readonly gateway?: boolean;
+  /** The keys and relays of a faulty member. */
+  readonly faulty?: Pick<BenchClusterOptions, "spareClients" | "prepare">;
   /** Replaces the ordinary generators of a cluster on this machine. It adds the processes that it starts to `pids`. */
   readonly feed?: (
     cluster: BenchCluster & Target,
@@ -132,7 +140,8 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   });
   const finish = async (): Promise<void> => {
     if (!use.audit) return;
-    const logged = await cluster.audit((await furthestOf(cluster)).id, commitIndex);
+    const clients = await cluster.audit((await furthestOf(cluster)).id, commitIndex);
+    const logged = clients.reduce((sum, { commands }) => sum + commands, 0);
     if (logged !== counted) throw new Error(`${counted} commands were counted, but the audited log has ${logged}`);
     session.say(`audit: the log is valid, and has exactly the ${counted} commands counted, including the warm-up`);
   };
@@ -155,7 +164,11 @@ async function startCluster(
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   const relays = relayOptions(delay > 0 ? equalDelays(delay) : undefined, cleaning, network?.address);
   const { signingThreads } = relays;
-  const local = { ...options, ...relays, ...(network && { hosts: network.hosts }) };
+  const prepare: BenchClusterOptions["prepare"] = async (layout) => {
+    await relays.prepare?.(layout);
+    await use.faulty?.prepare?.(layout);
+  };
+  const local = { ...options, ...relays, ...use.faulty, prepare, ...(network && { hosts: network.hosts }) };
   if (workload.generators !== undefined && use.feed === undefined) {
     const { application, keys: clients } = workload;
     const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));

@@ -17,7 +17,11 @@ export type SlowLinkOptions = {
   readonly delayMs: number;
   /** Of each direction of each connection; no limit unless given. */
   readonly bytesPerSecond?: number;
+  /** Called for each connection. Its result changes the bytes on their way to the target. */
+  readonly createRewriter?: () => Rewriter;
 };
+
+export type Rewriter = (piece: Buffer) => Buffer;
 
 export type SlowLink = AsyncDisposable & {
   /** The port that leads to the target. */
@@ -43,7 +47,7 @@ export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink>
       // A reset fails on a socket that is shutting down, and its handle then keeps the process spinning at exit.
       socket.on("error", () => (other.writableEnded || other.connecting ? other.destroy() : other.resetAndDestroy()));
       socket.once("close", () => sockets.delete(socket));
-      holdBack(socket, other, options);
+      holdBack(socket, other, options, socket === near ? options.createRewriter?.() : undefined);
     }
   });
   server.listen({ host: options.host ?? "127.0.0.1", port: 0 });
@@ -73,6 +77,7 @@ function holdBack(
   from: Socket,
   to: Socket,
   { delayMs, bytesPerSecond = Number.POSITIVE_INFINITY }: SlowLinkOptions,
+  rewrite: Rewriter = (piece) => piece,
 ): void {
   const held: { readonly piece: Buffer | undefined; readonly dueMs: number }[] = [];
   let heldBytes = 0;
@@ -106,7 +111,7 @@ function holdBack(
     if (from.isPaused() && heldBytes + to.writableLength < heldBytesMax) from.resume();
   }
 
-  from.on("data", hold);
+  from.on("data", (piece: Buffer) => hold(rewrite(piece)));
   from.once("end", () => hold(undefined));
   to.on("drain", release);
   to.once("close", () => clearTimeout(timer));

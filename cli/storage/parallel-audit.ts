@@ -11,7 +11,8 @@ import { SignatureBatchBuilder } from "../../pools/signature-batch-builder.ts";
 import type { Verifier } from "../../pools/verifier.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 
-export type ParallelAudit = Omit<FilesOptions, "checkLater" | "onCommitted"> & {
+/** `onCommitted` gets commands before their signatures are checked, so they count only if the report is good. */
+export type ParallelAudit = Omit<FilesOptions, "checkLater"> & {
   readonly engine: EngineName;
   readonly threads: number;
 };
