@@ -27,7 +27,8 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
-import { latencyBenchmark, latencyNotes, latencyTable, measureWay, warmUpSeconds } from "./latency.ts";
+import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
+import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";

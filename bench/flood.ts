@@ -57,7 +57,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
       row(run, "throughput", "commands/s", figures.commandsPerSecond);
       row(run, "latency p50", "ms", figures.p50Ms);
       row(run, "latency p99", "ms", figures.p99Ms);
-      for (const figure of mixedFigures(figures)) row(run, ...figure);
+      for (const figure of [...mixedFigures(figures), ...figures.regional]) row(run, ...figure);
       row(run, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
       row(run, busyMetric, "%", 100 * figures.busy);
     };
@@ -72,7 +72,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   });
   const settings = {
     ...settingsOf(workload),
-    ...sweepSettings(flags),
+    ...sweepSettings(flags, variants),
     ...inFlightSetting(entrants),
     ...extents.settings,
     runs,

@@ -14,7 +14,7 @@ import {
   generatorOf,
   isSaturated,
   openMin,
-  p99MsMax,
+  p99MsMaxIn,
   type Steady,
 } from "./harness/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "./harness/hdr.ts";
@@ -34,14 +34,13 @@ import { type KindFigures, mixedKindsOf } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
-import { at, loadTitle, settingsOf } from "./harness/workloads.ts";
-import { doubtsOf, isLowerBound, isMedianLowerBound, shownLatency } from "./latency/lower-bounds.ts";
-import { stagePictures, stagesNote, stageTable } from "./latency/stage-report.ts";
+import { at, settingsOf } from "./harness/workloads.ts";
+import { isLowerBound } from "./latency/lower-bounds.ts";
+import { latencyPictures } from "./latency/rate-pictures.ts";
+import { lateMetric, latencyNotes, latencyTable, seriesName, titles, unansweredMetric } from "./latency/rate-table.ts";
 import { stageMetric, stagesOf } from "./latency/stages.ts";
-import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
-import { shownWithSpread } from "./report/result-table.ts";
-import type { Measured, RunFile } from "./report/run-file.ts";
-import { labelled, ofMetric, type Row, type Summary, summarize } from "./report/series.ts";
+import type { Measured } from "./report/run-file.ts";
+import { labelled, type Row } from "./report/series.ts";
 
 export type LatencyFlags = CommonFlags &
   WorkloadFlags &
@@ -67,18 +66,13 @@ const usualRates = 7;
 const saturatedMax = 2;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
 export const warmUpSeconds = 1;
-/** On a logarithmic axis, a smaller change of a latency stays within its dot. */
-const visibleShare = 0.1;
-const seriesName = "open loop";
-const lateMetric = "sent late by the client, p99";
-const unansweredMetric = "unanswered share";
 
 export const latencyBenchmark: Benchmark<LatencyFlags> = {
   name: "latency",
   headline: latencyTable,
   nodes: "swept",
   measure,
-  pictures,
+  pictures: latencyPictures,
 };
 
 /** One way into the cluster. `gatewayUs` is the gateway's processor time so far. */
@@ -105,8 +99,6 @@ type Collected = {
   readonly hasStages?: boolean;
 };
 
-const titles: Readonly<Record<Via, string>> = { library: "library", gateway: "gateway", keyed: "gateway with keys" };
-
 async function measure(flags: LatencyFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const rates = [...(flags.rates ?? base.rates)].sort((a, b) => a - b);
@@ -119,7 +111,8 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
   const [workload, variants] = [sharedWorkloadOf(flags, session), variantsOf(flags, session)];
   const hasGateway = workload.file === undefined && flags.hosts === undefined && !flags.audit;
-  const asked: readonly Via[] = flags.via ?? (hasGateway && variants.length === 1 ? viaNames : ["library"]);
+  const asked: readonly Via[] =
+    flags.via ?? (hasGateway && variants.length === 1 && !session.regions ? viaNames : ["library"]);
   // A query has no idempotency key.
   const via = asked.filter((name) => name !== "keyed" || workload.name !== "balances");
   if (via.length === 0) throw new Error("queries have no idempotency keys; use --via gateway");
@@ -145,14 +138,14 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   );
   const settings = {
     ...settingsOf(workload),
-    ...sweepSettings(flags),
+    ...sweepSettings(flags, variants),
     via,
     ...sizes,
     ...(warmUp === "steady" ? { warmUpSecondsMax } : { floodWarmUpSeconds: warmUp.seconds ?? 0 }),
     warmUpSeconds,
     drainSeconds,
     answeredPartMin,
-    p99MsMax,
+    p99MsMax: p99MsMaxIn(session.regions),
   };
   const turns = { entrants, runs: sizes.runs, warmUp };
   session.plan(settings, estimatedSeconds(turns, session));
@@ -223,12 +216,13 @@ export async function measureWay(
 ): Promise<void> {
   const saturates = async (rate: number): Promise<boolean> => {
     const figures = await measureRate(way, rate, sizes.seconds);
-    addRows(collected, way.via, rate, run, figures);
+    const isOverloaded = isSaturated(figures, rate, session.regions);
+    addRows(collected, way.via, rate, run, { ...figures, isOverloaded });
     const { p50Ms, p99Ms, commandsPerSecond } = figures;
     const shown = (ms: number): string => `${isLowerBound(ms, figures.unanswered) ? "at least " : ""}${ms.toFixed(1)}`;
     const result = `p50 ${shown(p50Ms)}, p99 ${shown(p99Ms)} ms; answered ${Math.round(commandsPerSecond)}/s`;
     session.say(`${labelled(collected.label, titles[way.via])}, ${rate}/s, run ${run} of ${sizes.runs}: ${result}`);
-    return isSaturated(figures, rate);
+    return isOverloaded;
   };
   if (run === 1) tried.push(...(await ascend(sizes.rates, sizes.kneeRates ?? 0, saturates)));
   else for (const rate of session.random.shuffled(tried)) await saturates(rate);
@@ -255,7 +249,8 @@ export async function ascend(
   return tried;
 }
 
-type Figures = FloodFigures & Partial<Pick<Observed, "durations">> & { readonly gatewayUsPerCommand: number };
+type Figures = FloodFigures &
+  Partial<Pick<Observed, "durations" | "regional">> & { readonly gatewayUsPerCommand: number };
 
 async function measureRate(
   { target, gatewayUs = () => 0, measure: counted }: Way,
@@ -273,11 +268,11 @@ function addRows(
   via: Via,
   rate: number,
   run: number,
-  figures: Figures,
+  figures: Figures & { readonly isOverloaded: boolean },
 ): void {
   const row = (series: string, metric: string, unit: string, value: number) =>
     rows.push({ series: labelled(label, series), xName: "offered/s", x: rate, run, metric, unit, value });
-  const saturated = Number(isSaturated(figures, rate));
+  const saturated = Number(figures.isOverloaded);
   row(`${titles[via]}, p50`, "latency by way", "ms", figures.p50Ms);
   row(`${titles[via]}, p99`, "latency by way", "ms", figures.p99Ms);
   const unansweredOf = ({ commands, unanswered }: KindFigures): number => (100 * unanswered) / Math.max(1, commands);
@@ -299,6 +294,7 @@ function addRows(
   row(seriesName, "unanswered", "commands", figures.unanswered);
   row(seriesName, "saturated", "0 or 1", saturated);
   row(seriesName, busyMetric, "%", 100 * figures.busy);
+  for (const figure of figures.regional ?? []) row("", ...figure);
   for (const [kind, part] of mixedKindsOf(figures)) {
     const way = labelled(titles.library, kind);
     row(way, "answered by kind", `${kind}/s`, part.commandsPerSecond);
@@ -322,171 +318,4 @@ function addRows(
       unit: "ms",
       value,
     });
-}
-
-/** The variant of a series whose name ends with `seriesName`. */
-function variantOf(series: string): string {
-  return series.slice(0, -`, ${seriesName}`.length);
-}
-
-/** One rate of one way. `way` begins with the variant. */
-type Line = {
-  readonly way: string;
-  readonly answered: Summary;
-  readonly p50: Summary | undefined;
-  readonly p99: Summary | undefined;
-  /** A count in run files before version 0.7, and a share since. */
-  readonly unanswered: Summary | undefined;
-  readonly doubts: string;
-  /** Whether the doubts could visibly move a point of a picture. */
-  readonly isDistorted: boolean;
-};
-
-/** `seconds` at each rate are needed only for run files before version 0.7. */
-function linesOf(summary: readonly Summary[], seconds = 1): Line[] {
-  return summary
-    .filter(({ metric }) => metric.startsWith("answered"))
-    .map((answered) => {
-      const way = answered.series.replace(seriesName, titles.library);
-      const atRate = summary.filter(({ x }) => x === answered.x);
-      const find = (metric: string, name: string) => ofMetric(atRate, metric).find(({ series }) => series === name);
-      const [p50, p99] = ["p50", "p99"].map((name) => atRate.find(({ series }) => series === `${way}, ${name}`));
-      const share = find(unansweredMetric, way);
-      const count = find("unanswered", answered.series);
-      const percent = share?.max ?? (100 * (count?.max ?? 0)) / (Number(answered.x) * seconds);
-      const lateMs = find(lateMetric, answered.series)?.max ?? 0;
-      const isDistorted = percent > 0 || lateMs >= visibleShare * (p99?.max ?? 0);
-      const doubts = doubtsOf(percent, lateMs, p99?.max ?? 0);
-      return { way, answered, p50, p99, unanswered: share ?? count, doubts, isDistorted };
-    });
-}
-
-export function latencyTable(summary: readonly Summary[]): string[][] {
-  const lines = linesOf(summary).map(({ way, answered, p50, p99, unanswered, doubts }) => [
-    way,
-    String(answered.x),
-    shownWithSpread(answered),
-    shownLatency(p50, unanswered),
-    shownLatency(p99, unanswered),
-    doubts,
-  ]);
-  const stages = stageTable(summary);
-  return [
-    ["", "offered/s", "answered/s", "p50 in ms", "p99 in ms", ""],
-    ...lines,
-    ...(stages.length > 0 ? [[], ...stages] : []),
-  ];
-}
-
-export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {
-  const summary = summarize(rows);
-  const saturated = summary.filter(({ metric, median }) => metric.endsWith("saturated") && median >= 0.5);
-  const firstOf = (series: string) => saturated.find((one) => one.series === series)?.x;
-  const limits = [...new Set(ofMetric(summary, "saturated").map(({ series }) => series))].map((series) => {
-    const [rate, variant] = [firstOf(series), variantOf(series)];
-    return `${variant && `${variant}: `}${rate === undefined ? "the library sustained every rate" : `${rate}/s is the first rate that was not sustained`}.`;
-  });
-  return [
-    "latencies count from when a command was due; delays of the client's own sending are included.",
-    ...limits,
-    ...(via.some((name) => name !== "library")
-      ? ["the gateway sends from one key, and has a cluster of its own."]
-      : []),
-    ...(ofMetric(summary, stageMetric).length > 0 ? [stagesNote] : []),
-  ];
-}
-
-function pictures(file: RunFile): Picture[] {
-  const { benchmark, setup, settings, summary } = file;
-  const [latencies, answered] = [ofMetric(summary, "latency"), ofMetric(summary, "answered")];
-  const lines = linesOf(summary, Number(settings.seconds)).filter(
-    (line) => line.answered.metric !== "answered by kind",
-  );
-  const direct = lines.filter((line) => line.answered.metric === "answered");
-  const y = { title: "ms from when due", scale: "log" } as const;
-  const curves = (title: string, percentile: string): Panel => {
-    const points = direct.flatMap(({ answered: { series, x, median }, unanswered }) =>
-      latencies
-        .filter((one) => one.x === x && one.series === labelled(variantOf(series), percentile))
-        .map((one) => ({ ...pointOf(one, unanswered), series: variantOf(series), x: median, order: Number(x) })),
-    );
-    return { title, x: { title: "answered, commands/s" }, y, marks: marksOf(points, true) };
-  };
-  const percentiles: Panel = {
-    title: "Percentiles by offered rate (first run)",
-    width: 620,
-    x: {
-      title: "N, where one in N commands waits longer",
-      scale: "log",
-      values: [1, 2, 10, 100, 1000, 10_000, 100_000],
-    },
-    y,
-    marks: marksOf(percentilePoints(file), false),
-  };
-  const draw = (name: string, question: string, shown: readonly Line[], ...panels: Panel[]): Picture =>
-    picture(
-      name,
-      setup,
-      { question, load: `steady rates of ${loadTitle(settings)}`, warnings: doubtLines(shown) },
-      panels,
-    );
-  const ways: Panel = {
-    x: { title: "offered, commands/s", scale: "log" },
-    y,
-    title: "Median latency, by library and gateway",
-    marks: marksOf(
-      lines.flatMap(({ p50, unanswered }) => (p50 === undefined ? [] : pointOf(p50, unanswered))),
-      true,
-    ),
-  };
-  const question = "How does latency grow with throughput?";
-  if (latencies.length === 0) return [draw("latency", question, lines, ways)];
-  const hasGateway = ofMetric(summary, "answered by the gateway").length > 0;
-  return [
-    draw(benchmark, question, direct, curves("Median", "p50"), curves("99th percentile", "p99")),
-    ...(answered.every(({ series }) => series === seriesName)
-      ? [draw(`${benchmark}-percentiles`, "How long do the slowest commands wait?", direct, percentiles)]
-      : []),
-    ...stagePictures(file),
-    ...(hasGateway ? [draw("latency-gateway", "How much latency does the gateway add?", lines, ways)] : []),
-  ];
-}
-
-/** `isBound` is set if the latency is only a lower bound. */
-type LatencyPoint = Point & { readonly isBound?: true };
-
-function pointOf(latency: Summary, unanswered: Summary | undefined): LatencyPoint {
-  return { ...at(pointsOf([latency]), 0), ...(isMedianLowerBound(latency, unanswered) && { isBound: true }) };
-}
-
-function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"] {
-  const bounds = points.filter(({ isBound }) => isBound).map(({ x, y }) => ({ series: "at least", x, y }));
-  const labels = { kind: "label", align: "left", points: bounds } as const;
-  return [{ kind: "line", dots, points }, ...(bounds.length > 0 ? [labels] : [])];
-}
-
-/** A caption has one line for warnings, so it names the highest of the doubtful rates, and counts the others. */
-function doubtLines(lines: readonly Line[]): string[] {
-  const [highest, ...others] = lines
-    .filter(({ doubts, isDistorted }) => isDistorted && doubts !== "")
-    .sort((a, b) => Number(b.answered.x) - Number(a.answered.x));
-  if (highest === undefined) return [];
-  const { way, answered, doubts } = highest;
-  const named = `${way} at ${answered.x}/s${answered.runs > 1 ? ", worst run" : ""}: ${doubts}.`;
-  return others.length > 0 ? [named, `Other rates with late or unanswered commands: ${others.length}.`] : [named];
-}
-
-/** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */
-function percentilePoints({ rows, samples }: RunFile): LatencyPoint[] {
-  const curves = Map.groupBy(inverse(samplePoints(samples.filter(({ run }) => run === 1))), ({ series }) => series);
-  return [...curves].flatMap(([series, points]) => {
-    const counted = rows.find(({ metric, run, x }) => metric === "unanswered" && run === 1 && `${x}/s` === series);
-    const end = points.findIndex(({ y }) => isLowerBound(y, counted?.value ?? 0));
-    return end < 0 ? points : [...points.slice(0, end), { ...at(points, end), isBound: true }];
-  });
-}
-
-/** Replaces percentile p by 100 / (100 - p), as in "1 in 100"; omits 100, for which that is infinite. */
-function inverse(points: readonly Point[]): Point[] {
-  return points.filter(({ x }) => Number(x) < 100).map((point) => ({ ...point, x: 100 / (100 - Number(point.x)) }));
 }

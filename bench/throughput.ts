@@ -8,7 +8,7 @@ import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
 import { mixedFigures } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { sweepSettings, variantsOf } from "./harness/sweep.ts";
+import { sweepSettings, variantsOf, withOneLayout } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf, singlePanel } from "./report/charts.ts";
@@ -47,7 +47,10 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   const runs = flags.runs ?? base.runs;
   const rows = session.keptRows();
   const [workload, extents] = [sharedWorkloadOf(flags, session), extentsOf(flags)];
-  const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session));
+  const variants = withOneLayout(
+    sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session)),
+    session,
+  );
   const entrants = variants.map((variant) => {
     const { label, nodes, down = 0, open, batch } = variant;
     const record = (figures: Observed, sending: string, run: number): void => {
@@ -60,7 +63,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
       row("latency p50 in the flood", "ms", figures.p50Ms);
       row("latency p99 in the flood", "ms", figures.p99Ms);
-      for (const figure of mixedFigures(figures)) row(...figure);
+      for (const figure of [...mixedFigures(figures), ...figures.regional]) row(...figure);
       row(busyMetric, "%", 100 * figures.busy);
     };
     const floods = equalFloods(workload, { open, batch, ...extents.measured });
@@ -71,7 +74,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   });
   const settings = {
     ...settingsOf(workload),
-    ...sweepSettings(flags),
+    ...sweepSettings(flags, variants),
     nodes: sizes,
     ...inFlightSetting(entrants),
     ...extents.settings,
@@ -175,7 +178,7 @@ function pictures(file: RunFile): Picture[] {
 
 /** Whether the run is a plain `batch test` and `many test` on one machine, with at least two of the original's cluster sizes. */
 function hasOriginalLoad({ settings, setup, summary }: RunFile): boolean {
-  const isPlain = ["open", "batch", "delay", "down", "set"].every((name) => settings[name] === undefined);
+  const isPlain = ["open", "batch", "delay", "regions", "down", "set"].every((name) => settings[name] === undefined);
   const shared = ofMetric(summary, "throughput").filter(
     ({ series, x }) => series === seriesNames.single && originalThroughput.some((figure) => figure.x === x),
   );

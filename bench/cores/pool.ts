@@ -2,6 +2,7 @@
 import type { EngineName } from "../../pools/engine.ts";
 import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "../harness/cores-part.ts";
 import { moduleFile } from "../harness/installation.ts";
+import { watchOtherPrograms } from "../harness/machine.ts";
 import type { Extents } from "../harness/measure-flood.ts";
 import { askProcess } from "../harness/measuring-process.ts";
 import type { Session } from "../harness/session.ts";
@@ -43,12 +44,15 @@ export function measurePool(plan: PoolPlan, addRates: AddRates, session: Session
   const seconds = poolSecondsOf(plan) / rounds;
   const warmUpSeconds = poolWarmUpSecondsOf(plan);
   return inTurns([{ name: poolSeries }], plan.runs, session, async (_, run) => {
+    const otherProgramsSince = watchOtherPrograms();
     const figures = new Map(plan.counts.map((count): [number, CoresFigure[]] => [count, []]));
     for (const { count: threads, mask = [] } of slicesOf(plan.counts, rounds, plan.processors)) {
       const masks = Array.from({ length: threads }, (_, i) => mask.slice(i, i + 1));
       const ofPool = await runOn(mask, { part: "pool", engine, threads, warmUpSeconds, seconds }, signal);
       figures.get(threads)?.push(...ofPool, ...(await runAlone(masks, engine, { warmUpSeconds, seconds }, signal)));
     }
+    const ownMs = [...figures.values()].flat().reduce((sum, { processMs = 0 }) => sum + processMs, 0);
+    session.journal.parts.push({ name: poolSeries, otherPrograms: otherProgramsSince(ownMs) });
     for (const [threads, slices] of figures) addRates(threads, run, mergedFigures(slices));
   });
 }
@@ -75,7 +79,9 @@ async function runAlone(
     const sum = (of: (figure: CoresFigure) => number) => figures.reduce((total, figure) => total + of(figure), 0);
     const value = sum((figure) => figure.value);
     const cpuUs = sum((figure) => figure.value * (figure.cpuUs ?? 0)) / value;
-    return [{ series: aloneSeries, unit: "signatures/s", value, cpuUs }];
+    return [
+      { series: aloneSeries, unit: "signatures/s", value, cpuUs, processMs: sum(({ processMs = 0 }) => processMs) },
+    ];
   } catch (error) {
     // Stop the others: their results are useless, and they would slow down the next measurement.
     failed.abort(error);

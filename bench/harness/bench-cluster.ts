@@ -241,7 +241,7 @@ export function mustHave<Value>(outcome: Checked<Value>): Value {
 }
 
 /** Throws if the user sets something else than the measurement needs. */
-function nodeSettingsOf({ layout, threads, settings = [], set }: BenchClusterOptions): string[] {
+function nodeSettingsOf({ layout, threads, settings = [], set, networkScale = 1 }: BenchClusterOptions): string[] {
   const needed = [
     ...(layout ? [`threads.layout=${layout}`] : []),
     ...(threads ? [`verifier.threads=${threads}`] : []),
@@ -252,7 +252,10 @@ function nodeSettingsOf({ layout, threads, settings = [], set }: BenchClusterOpt
     if (other !== undefined) throw new Error(`this measurement runs with ${one}; leave out ${other}`);
   }
   const quiet = set.some((one) => one.startsWith("log.level=")) ? [] : ["log.level=warn"];
-  return [...new Set([...quiet, ...needed, ...set])];
+  // Nodes that share processors would vote through the leader, which adds two long hops. Distant machines never choose that.
+  const choosesVoting = networkScale > 1 && !set.some((given) => given.startsWith("consensus.votesThroughLeader="));
+  const voting = choosesVoting ? ["consensus.votesThroughLeader=never"] : [];
+  return [...new Set([...quiet, ...voting, ...needed, ...set])];
 }
 
 function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids"> {

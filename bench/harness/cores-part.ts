@@ -28,6 +28,8 @@ export type CoresFigure = {
   readonly value: number;
   /** Processor microseconds for each signature or command. */
   readonly cpuUs?: number;
+  /** Processor time of the measuring processes, including their start and warm-up. */
+  readonly processMs?: number;
 };
 
 export const poolSeries = "verifier pool";
@@ -109,7 +111,15 @@ async function measureAlone(
 type Checked = { readonly checks: number; readonly ms: number; readonly cpu: NodeJS.CpuUsage };
 
 function checkFigure(series: string, { checks, ms, cpu }: Checked): CoresFigure {
-  return { series, unit: "signatures/s", value: (checks * 1000) / ms, cpuUs: (cpu.user + cpu.system) / checks };
+  const { user, system } = process.cpuUsage();
+  const processMs = (user + system) / 1000;
+  return {
+    series,
+    unit: "signatures/s",
+    value: (checks * 1000) / ms,
+    cpuUs: (cpu.user + cpu.system) / checks,
+    processMs,
+  };
 }
 
 function countValid({ valid }: BatchVerdict): number {

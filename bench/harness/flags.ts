@@ -254,12 +254,14 @@ export type SweepFlags = {
   readonly threads?: number;
   readonly generators?: number;
   readonly hosts?: string;
+  readonly regions?: string;
   readonly audit?: boolean;
 };
 
 export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay", List>> & {
   readonly threads: typeof threadsFlag;
   readonly generators: Parsed<number> & Optional;
+  readonly regions: Parsed<string> & Optional;
   readonly hosts: Parsed<string> & Optional;
   readonly audit: Omit<Toggle, "default"> & Optional;
 } = {
@@ -267,6 +269,13 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
   down: listFlag("Followers that are stopped (0)", 0, nodesMax),
   payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
   delay: listFlag("Milliseconds by which relays delay every connection, one way (0)", 0, 1000),
+  regions: {
+    kind: "parsed",
+    parse: textOf,
+    brief: "Place nodes and clients in regions, with the round trips in this TOML file",
+    placeholder: "file",
+    optional: true,
+  },
   threads: threadsFlag,
   generators: countFlag(
     "Threads that send the load (one for every two processors, up to 8; for your own workload 1)",

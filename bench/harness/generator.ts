@@ -3,6 +3,13 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { scaledLimits } from "../../client/client.ts";
+import {
+  createRegionLatencies,
+  mergeRegionLatencies,
+  type RegionLatencies,
+  recordOfKey,
+} from "../regions/region-figures.ts";
+import type { Regions } from "../regions/regions.ts";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
 import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
@@ -31,6 +38,8 @@ export type Tally = LoadFigures & {
   readonly busySum?: number;
   /** `commands` by kind, if the load may have both commands and queries. */
   readonly kinds?: Kinds;
+  /** With `--regions`. These latencies count from the sending, also at a steady rate. */
+  readonly byRegion?: RegionLatencies;
 };
 
 export type Progress = (done: number) => void;
@@ -54,15 +63,17 @@ export const drainSeconds = 10;
 /** The answered rate ignores the first quarter of the time: the first answers arrive one latency late. */
 const settledPart = 0.25;
 
-export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator {
+export function generatorOf(given: Driver, signal: AbortSignal): LoadGenerator {
   let turn = 0;
-  const byKeysInTurn: Driver = { ...driver, send: (_, count, onPart) => driver.send(turn++, count, onPart) };
   const answered = { all: 0, commands: 0, queries: 0 };
   const generate: LoadGenerator = async (offer, share, onProgress) => {
+    const { driver, ...regional } = timeRegions(given);
+    const byKeysInTurn: Driver = { ...driver, send: (_, count, onPart) => driver.send(turn++, count, onPart) };
     const startedAt = performance.now();
     const beforeMs = threadCpuMs();
     const busy = (): number => (threadCpuMs() - beforeMs) / (performance.now() - startedAt);
-    if ("rate" in offer) return { ...(await sendSteadily(byKeysInTurn, offer, share, signal)), busy: busy() };
+    if ("rate" in offer)
+      return { ...(await sendSteadily(byKeysInTurn, offer, share, signal)), ...regional, busy: busy() };
     // Each message in flight keeps its key, unless some keys would then never send.
     const hasIdleKeys = (offer.open ?? Infinity) < driver.workload.keys;
     const timed = timeKinds(hasIdleKeys ? byKeysInTurn : driver, answered);
@@ -71,9 +82,23 @@ export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator 
       answered.all = answeredBefore + done;
       onProgress?.(done);
     });
-    return { ...figures, ...timed.kindsOf(figures), late: {}, unanswered: 0, busy: busy() };
+    return { ...figures, ...timed.kindsOf(figures), ...regional, late: {}, unanswered: 0, busy: busy() };
   };
   return Object.assign(generate, { answered: async () => ({ ...answered }) });
+}
+
+/** With regions, the returned driver records each message's latency under the region of its key. */
+function timeRegions(driver: Driver): { readonly driver: Driver } & Pick<Tally, "byRegion"> {
+  const { regions } = driver.workload;
+  if (regions === undefined) return { driver };
+  const { keys = [...driver.senders.keys()] } = driver;
+  const byRegion = createRegionLatencies(regions);
+  const send: Driver["send"] = async (key, count, onPart) => {
+    const sentAt = performance.now();
+    await driver.send(key, count, onPart);
+    recordOfKey(byRegion, at(keys, key), performance.now() - sentAt);
+  };
+  return { driver: { ...driver, send }, byRegion };
 }
 
 /** Measures the commands and the queries of one flood separately, and adds them to `answered`. */
@@ -117,16 +142,25 @@ export const answeredPartMin = 0.95;
 /** ... or when one in a hundred waits longer. */
 export const p99MsMax = 1000;
 
-export function isSaturated({ commandsPerSecond, p99Ms, unanswered }: Omit<Tally, "busy">, rate: number): boolean {
-  return commandsPerSecond < answeredPartMin * rate || p99Ms > p99MsMax || unanswered > 0;
+/** A command's five hops may each take half of the longest round trip. */
+export function p99MsMaxIn(regions: Regions | undefined): number {
+  return p99MsMax + (regions === undefined ? 0 : 2.5 * Math.max(...regions.roundTripMs.flat()));
+}
+
+export function isSaturated(
+  { commandsPerSecond, p99Ms, unanswered }: Omit<Tally, "busy">,
+  rate: number,
+  regions?: Regions,
+): boolean {
+  return commandsPerSecond < answeredPartMin * rate || p99Ms > p99MsMaxIn(regions) || unanswered > 0;
 }
 
 /** Whether the flood is sent by `floodAsPrompt`. */
 export function isPromptFlood(
-  { name, keys, isOneClient = false }: Workload,
+  { name, keys, isOneClient = false, regions }: Workload,
   { open, batch }: Pick<Flood, "open" | "batch">,
 ): boolean {
-  return name === "demo" && (keys === 1 || isOneClient) && (open ?? batch) === undefined;
+  return name === "demo" && (keys === 1 || isOneClient) && (open ?? batch ?? regions) === undefined;
 }
 
 /** For the run file. */
@@ -150,9 +184,11 @@ export function mergeTallies(all: readonly Tally[], offer: Offer): Tally {
   const rateOf = (parts: readonly KindFigures[]): number =>
     "rate" in offer ? sum("commandsPerSecond", parts) : seconds && sum("commands", parts) / seconds;
   const kinds = all.map((one) => one.kinds).filter((own) => own !== undefined);
+  const regional = all.map((tally) => tally.byRegion).filter((own) => own !== undefined);
   return {
     ...loadFiguresOf(sum("commands"), rateOf(all), mergeHistograms(all.map((one) => one.latencies))),
     ...(kinds.length > 0 && { kinds: mergeKinds(kinds, rateOf) }),
+    ...(regional.length > 0 && { byRegion: mergeRegionLatencies(regional) }),
     late: mergeHistograms(all.map((one) => one.late)),
     unanswered: sum("unanswered"),
     busy: Math.max(...all.map((one) => (one.commands > 0 ? one.busy : 0))),

@@ -38,6 +38,8 @@ export type Observation = {
   readonly otherPrograms: number;
   /** Without this, a gateway counts among the other programs: before version 0.7, and where its time cannot be read. */
   readonly isGatewayDeducted?: boolean;
+  /** Without this, a thread's time includes its waits, except on Linux: before version 0.8. */
+  readonly omitsWaits?: boolean;
   /** A steady rate that was sustained has reached no limit. */
   readonly load: "flood" | "sustained" | "saturating";
   readonly leaderChanges: number;
@@ -56,22 +58,25 @@ export type Conditions = {
   readonly clusters: ClusterRecord[];
   readonly warmUps: WarmUpRecord[];
   readonly observations: Observation[];
+  /** Measurements without a cluster; absent before version 0.8. */
+  readonly parts?: Pick<Observation, "name" | "otherPrograms">[];
 };
 
-export type Journal = Conditions & {
+export type Journal = Required<Conditions> & {
   /** Of variants that failed, while the others went on. */
   readonly errors: string[];
   readonly logs: { readonly name: string; readonly text: string }[];
 };
 
 export function createJournal(): Journal {
-  return { clusters: [], warmUps: [], observations: [], errors: [], logs: [] };
+  return { clusters: [], warmUps: [], observations: [], parts: [], errors: [], logs: [] };
 }
 
 export function appendJournal(journal: Journal, more: Journal): void {
   journal.clusters.push(...more.clusters);
   journal.warmUps.push(...more.warmUps);
   journal.observations.push(...more.observations);
+  journal.parts.push(...more.parts);
   journal.errors.push(...more.errors);
   journal.logs.push(...more.logs);
 }

@@ -20,11 +20,18 @@ const threadsMax = 8;
  */
 export function sharedWorkloadOf(
   flags: WorkloadFlags & Pick<SweepFlags, "payload" | "generators"> & { readonly quick: boolean },
-  { hosts }: Pick<Session, "hosts">,
+  { hosts, regions }: Pick<Session, "hosts" | "regions">,
   processors: number = usableProcessors(),
 ): Workload {
   if (hosts !== undefined && flags.generators !== undefined)
     throw new Error("the hosts file lists the generators; leave out --generators");
+  if (regions !== undefined) {
+    // The demo's one client could be in only one region.
+    const { length } = regions.names;
+    const keys =
+      flags.workload === "demo" ? { keys: flags.keys ?? length * Math.ceil((flags.generators ?? 1) / length) } : {};
+    return { ...sharedWorkloadOf({ ...flags, ...keys }, { hosts }, processors), regions };
+  }
   const workload = workloadOf(flags);
   const asked = hosts?.generators ?? flags.generators;
   // The user's module may count in a variable, of which each thread would have its own.

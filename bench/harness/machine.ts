@@ -55,6 +55,8 @@ export const canSuspend: boolean = process.platform !== "win32";
 
 /** A node that takes longer to stop is killed. */
 const stopMs = 10_000;
+/** Each try waits a quarter of a second for busy actors. */
+const freshTries = 20;
 
 /** `dir` has the cluster's files. */
 export function machineAt(dir: string, signal: AbortSignal, children: Map<string, ChildProcess> = new Map()): Machine {
@@ -62,6 +64,11 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
     const read = await readStatus(join(dir, name, "data"), 10_000, "brief");
     if (!read.ok) throw new Error(read.reason);
     return read.value;
+  };
+  /** A brief status repeats the previous times of an actor that is late. */
+  const freshStatus = async (name: string, triesLeft = freshTries): Promise<NodeStatus> => {
+    const read = await status(name);
+    return read.busy?.length && triesLeft > 1 ? freshStatus(name, triesLeft - 1) : read;
   };
   return {
     run: async (name, { settings, enter, checkout }) => {
@@ -80,7 +87,7 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       return `${name} ended by itself (${by ?? code}): ${readFileSync(log, "utf8").trimEnd().split("\n").at(-1)}`;
     },
     status,
-    reading: async (name) => readingOf(await status(name)),
+    reading: async (name) => readingOf(await (threadsObstacle() ? freshStatus(name) : status(name))),
     log: async (name) => readFileSync(join(dir, `${name}.log`), "utf8"),
     audit: (name, after) => countAudited(dir, name, after, signal),
     // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
@@ -94,11 +101,11 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
 }
 
 function readingOf(status: NodeStatus): NodeReading {
-  const reported = Object.entries(status.threads ?? {}).map(([name, seconds]) => [name, 1000 * seconds]);
+  // Linux adds the verifying threads, and is also up to date for an actor that was too busy to report.
   const counted = threadsObstacle() === undefined ? namedThreadsMs(status.pid) : {};
   return {
     status,
-    threadsMs: Object.keys(counted).length > 0 ? counted : Object.fromEntries(reported),
+    threadsMs: Object.keys(counted).length > 0 ? counted : (status.threadsCpuMs ?? {}),
     ...readCores(),
   };
 }

@@ -1,6 +1,8 @@
 /** Measures a load together with the use of each resource that could limit it. */
 import { availableProcessors } from "../../config/available-processors.ts";
 import { type Counted, countedBetween } from "../latency/stages.ts";
+import { type Figure, regionFigures } from "../regions/region-figures.ts";
+import type { Regions } from "../regions/regions.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import { isSaturated, type Offer } from "./generator.ts";
 import type { Journal, Usage } from "./journal.ts";
@@ -12,6 +14,8 @@ export type Observable = Generated &
   Pick<BenchCluster, "readings"> & {
     readonly isRemote?: boolean;
     readonly hasRelays?: boolean;
+    /** With `--regions`. */
+    readonly placed?: { readonly regions: Regions; readonly nodes: number; readonly hasOnlyQueries: boolean };
     /** The processor time so far of the gateway that the load goes through; 0 where it cannot be read. */
     readonly gatewayUs?: (() => number) | undefined;
     /** The rate of each node's link. */
@@ -27,6 +31,8 @@ export type Observed = FloodFigures & {
   readonly leaderBytes: number;
   /** Of each node. */
   readonly durations: readonly Counted[];
+  /** Empty without `--regions`. */
+  readonly regional: readonly Figure[];
 };
 
 /** Like `measureFlood`, and adds an observation of this name to the journal. */
@@ -62,12 +68,14 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   };
   const gatewayUs = (cluster.gatewayUs?.() ?? 0) - gatewayBeforeUs;
   const otherPrograms = otherProgramsSince((figures.cpuUsPerCommand * figures.commands + gatewayUs) / 1000);
-  const steadyLoad = "rate" in offer && isSaturated(figures, offer.rate) ? "saturating" : "sustained";
+  const steadyLoad =
+    "rate" in offer && isSaturated(figures, offer.rate, cluster.placed?.regions) ? "saturating" : "sustained";
   journal.observations.push({
     name,
     usage,
     otherPrograms: cluster.isRemote ? 0 : otherPrograms,
     ...(gatewayUs > 0 && { isGatewayDeducted: true }),
+    omitsWaits: true,
     threadName: at(threads, 0).name,
     load: "rate" in offer ? steadyLoad : "flood",
     leaderChanges: Math.max(...spans.map((span) => span.endedTerms)),
@@ -78,7 +86,19 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     ceiling: (1000 * figures.commands) / at(sequential, 0).ms,
     leaderBytes: sentBytes / figures.commands,
     durations: after.map(({ status }, node) => countedBetween(at(before, node).status, status)),
+    regional: regionalOf(cluster, figures, [...before, ...after]),
   };
+}
+
+function regionalOf({ placed }: Observable, figures: FloodFigures, readings: readonly NodeReading[]): Figure[] {
+  // With unanswered commands, latencies are only lower bounds.
+  if (placed === undefined || figures.byRegion === undefined || figures.unanswered > 0) return [];
+  const statuses = readings.map(({ status }) => status);
+  // A query needs no leader and no votes.
+  const hasQueries = placed.hasOnlyQueries || Boolean(figures.kinds?.queries.commands);
+  const leaders = hasQueries ? [] : statuses.filter(({ role }) => role === "leader").map(({ id }) => id);
+  const running = [...new Set(statuses.map(({ id }) => id))];
+  return regionFigures(placed.regions, figures.byRegion, { nodes: placed.nodes, running, leaders });
 }
 
 type Span = {
@@ -93,19 +113,8 @@ function spanBetween(before: NodeReading, after: NodeReading): Span {
   const growth = (read: (reading: NodeReading) => number | undefined): number =>
     (read(after) ?? 0) - (read(before) ?? 0);
   const busyMs = growth(({ coresBusyMs }) => coresBusyMs);
-  // Without /proc, a thread's time includes waits for a core or the disk. It cannot have computed for longer than its process.
-  const processMs = Math.max(
-    1,
-    growth(({ status }) => status.cpuMs),
-  );
   return {
-    threads: Object.keys(after.threadsMs).map((name) => ({
-      name,
-      ms: Math.min(
-        processMs,
-        growth(({ threadsMs }) => threadsMs[name]),
-      ),
-    })),
+    threads: Object.keys(after.threadsMs).map((name) => ({ name, ms: growth(({ threadsMs }) => threadsMs[name]) })),
     machineBusy: busyMs / Math.max(1, busyMs + growth(({ coresIdleMs }) => coresIdleMs)),
     syncMs: 1000 * growth(({ status }) => status.durations?.log_sync_duration?.sum),
     sentBytes: growth(({ status }) => status.peers.reduce((sum, { sentBytes = 0 }) => sum + sentBytes, 0)),

@@ -9,6 +9,9 @@ import { createProgress, type Progress } from "../../cli/progress.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../config/node-config.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
+import { regionSettings } from "../regions/region-report.ts";
+import type { Regions } from "../regions/regions.ts";
+import { readRegionsFile } from "../regions/regions-file.ts";
 import type { RemoteHosts } from "../remote/remote-hosts.ts";
 import type { Picture } from "../report/charts.ts";
 import { type Headline, renderResult } from "../report/result-table.ts";
@@ -17,6 +20,7 @@ import { type Destination, drawingAdvice, folderForIncomplete, saveRun, writeLog
 import type { Row } from "../report/series.ts";
 import { writePages } from "../report/write-pages.ts";
 import { durationText, usualMinutes } from "./durations.ts";
+import type { SweepFlags } from "./flags.ts";
 import { isCheckout, ownRoot } from "./installation.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import { type NodeSettings, readNodeSettings, settingTexts } from "./node-settings.ts";
@@ -60,6 +64,8 @@ export type Session = {
   readonly settings: NodeSettings;
   /** With `--hosts`. */
   readonly hosts?: RemoteHosts | undefined;
+  /** With `--regions`. */
+  readonly regions?: Regions | undefined;
 };
 
 export type Benchmark<Flags extends CommonFlags> = {
@@ -86,10 +92,11 @@ const redrawAfterMs = 30_000;
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
-  flags: Flags & { readonly hosts?: string },
+  flags: Flags & Pick<SweepFlags, "hosts" | "regions">,
 ): Promise<boolean> {
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
+    const regions = regionsOf(flags);
     const own = {
       ...readSetup(session.engine, flags.seed),
       ...(placed === undefined ? readStorage(tmpdir()) : { placed }),
@@ -110,7 +117,12 @@ export function runBenchmark<Flags extends CommonFlags>(
       journal: { errors, logs, ...conditions },
     } = session;
     const fileOf = (measured: Measured): RunFile => {
-      const settings = { ...measured.settings, ...(set.length > 0 && { set }), ...(flags.quick && { quick: true }) };
+      const settings = {
+        ...measured.settings,
+        ...(regions && regionSettings(regions)),
+        ...(set.length > 0 && { set }),
+        ...(flags.quick && { quick: true }),
+      };
       return runFileOf(name, setup, { ...measured, settings, errors: [...errors, ...measured.errors], conditions });
     };
     const destination: Destination = { folder, pictures, written: [] };
@@ -120,8 +132,8 @@ export function runBenchmark<Flags extends CommonFlags>(
       if (file.rows.length === 0 || Date.now() - Date.parse(own.startedAt) < redrawAfterMs) return;
       await saveRun(destination, file, logs, destination.written.length === 0 ? session.say : () => undefined);
     };
-    const measured = await measure(flags, { ...session, ...keeping, hosts, saveSoFar }).catch((error: unknown) =>
-      soFar(session.signal.aborted ? stopReasonOf(session.signal, "interrupted") : reasonOf(error)),
+    const measured = await measure(flags, { ...session, ...keeping, hosts, regions, saveSoFar }).catch(
+      (error: unknown) => soFar(session.signal.aborted ? stopReasonOf(session.signal, "interrupted") : reasonOf(error)),
     );
     session.endBar();
     if (measured === undefined && benchmark.maySkip) return true;
@@ -138,6 +150,15 @@ export function runBenchmark<Flags extends CommonFlags>(
     fail(context, exitCodes.failed, `${name}: the run is incomplete: ${file.errors.join("; ")}`);
     return false;
   });
+}
+
+function regionsOf({ regions, hosts }: Pick<SweepFlags, "hosts" | "regions">): Regions | undefined {
+  if (regions === undefined) return undefined;
+  if (hosts !== undefined)
+    throw new Error("the relays of --regions run on this machine only; leave out --regions or --hosts");
+  const read = readRegionsFile(regions);
+  if (!read.ok) throw new Error(read.reason);
+  return read.value;
 }
 
 /** Collects the rows and settings from which `soFar` makes an incomplete run. */

@@ -1,6 +1,8 @@
 /** A sweep measures each combination of the listed values, a *variant*, on a cluster of its own. */
 
+import { tmpdir } from "node:os";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import type { Layout } from "../../config/layouts.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { relayOptions } from "../links/delay-links.ts";
 import { equalDelays } from "../regions/regions.ts";
@@ -21,6 +23,8 @@ import type { Generated, Target } from "./measure-flood.ts";
 import type { Observable } from "./observe.ts";
 import { loadWorkload } from "./own-workload.ts";
 import type { Session } from "./session.ts";
+import { sharedLayout } from "./shared-layout.ts";
+import { readStorage } from "./storage.ts";
 import type { Driver, Workload } from "./workloads.ts";
 
 const swept = ["nodes", "down", "payload", "open", "batch", "delay"] as const;
@@ -30,6 +34,8 @@ export type Variant = { readonly [Name in (typeof swept)[number]]?: number } & {
   readonly label: string;
   readonly nodes: number;
   readonly set: readonly string[];
+  /** The layout that the benchmark has chosen for all sizes. */
+  readonly layout?: Layout;
 };
 
 /** Throws if a variant stops more nodes than its cluster tolerates. */
@@ -58,22 +64,37 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
       );
   if (hosts && flags.delay !== undefined)
     throw new Error("the relays of --delay run on this machine only; leave out --delay or --hosts");
+  if (flags.regions !== undefined && flags.delay !== undefined)
+    throw new Error("the file of --regions gives all delays; leave out --delay or --regions");
   const largest = Math.max(...variants.map(({ nodes }) => nodes));
   if (hosts && largest > hosts.nodesMax)
     throw new Error(
       `${flags.hosts} lists too few nodes for a cluster of ${largest}; list more, or use --nodes ${hosts.nodesMax}`,
     );
-  return variants;
+  return withOneLayout(variants, { settings, hosts });
+}
+
+/** Gives all sizes the layout of the largest. Their own choices would differ, and a picture would show that as an effect of the size. */
+export function withOneLayout(
+  variants: Variant[],
+  { settings, hosts }: Pick<Session, "settings" | "hosts">,
+  processors?: number,
+): Variant[] {
+  const sizes = new Set(variants.map(({ nodes }) => nodes));
+  if (sizes.size === 1 || hosts !== undefined || settings.has("threads.layout")) return variants;
+  const layout = sharedLayout(Math.max(...sizes), readStorage(tmpdir()).syncMs, processors);
+  return variants.map((variant) => ({ ...variant, layout }));
 }
 
 /** For the run file. A list of one value is recorded as that value. */
-export function sweepSettings(flags: SweepFlags): Settings {
+export function sweepSettings(flags: SweepFlags, [first]: readonly Variant[]): Settings {
   const given = swept.flatMap((name) =>
     flags[name] === undefined ? [] : [[name, flags[name].length > 1 ? flags[name] : flags[name][0]]],
   );
   return {
     nodes: 4,
     ...Object.fromEntries(given),
+    ...(first?.layout && { sharedLayout: first.layout }),
     ...(flags.threads && { threads: flags.threads }),
     ...(flags.audit && { audit: true }),
   };
@@ -145,13 +166,19 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
     if (logged !== counted) throw new Error(`${counted} commands were counted, but the audited log has ${logged}`);
     session.say(`audit: the log is valid, and has exactly the ${counted} commands counted, including the warm-up`);
   };
-  const place = { isRemote: session.hosts !== undefined, hasRelays: Boolean(variant.delay), mbit: use.network?.mbit };
+  const { regions, name } = use.workload;
+  const place = {
+    ...(regions && { placed: { regions, nodes, hasOnlyQueries: name === "balances" } }),
+    isRemote: session.hosts !== undefined,
+    hasRelays: Boolean(regions ?? variant.delay),
+    mbit: use.network?.mbit,
+  };
   const kept = cleaning.move();
   return { ...cluster, ...place, generators, signalAll, finish, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 async function startCluster(
-  { label, nodes, set, payload, delay = 0 }: Variant,
+  { label, nodes, layout, set, payload, delay = 0 }: Variant,
   use: Use,
   session: Session,
   cleaning: AsyncDisposableStack,
@@ -160,9 +187,9 @@ async function startCluster(
   const { threads, gateway = false, network } = use;
   const { engine, signal, journal } = session;
   const workload = { ...use.workload, payload };
-  const options = { name: label, nodes, threads, gateway, set, engine, signal, journal };
+  const options = { name: label, nodes, layout, threads, gateway, set, engine, signal, journal };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
-  const relays = relayOptions(delay > 0 ? equalDelays(delay) : undefined, cleaning, network?.address);
+  const relays = relayOptions(delay > 0 ? equalDelays(delay) : workload.regions, cleaning, network?.address);
   const { signingThreads } = relays;
   const prepare: BenchClusterOptions["prepare"] = async (layout) => {
     await relays.prepare?.(layout);

@@ -157,7 +157,12 @@ export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, sess
 }
 
 function connectionsOf({ variant: { nodes, delay }, use }: Entrant): Parameters<typeof openFilesOf>[0] {
-  return { nodes, clients: use.workload.keys, hasRelays: Boolean(delay), generators: use.workload.generators };
+  return {
+    nodes,
+    clients: use.workload.keys,
+    hasRelays: Boolean(use.workload.regions ?? delay),
+    generators: use.workload.generators,
+  };
 }
 
 /** The bytes that a flooded cluster and the threads of its generators take, roughly. */

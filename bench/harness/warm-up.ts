@@ -11,6 +11,8 @@ export type WarmUp = Extent | "steady";
 /** `floods` are the loads that will be measured. */
 export type WarmUpPlan = { readonly name: string; readonly floods: readonly Flood[]; readonly extent: WarmUp };
 
+/** Between continents, the usual commands in flight allow only about 500 a second. */
+const inFlightAcrossRegions = 4096;
 const roundSeconds = 2;
 /** A single round varies too much with garbage collections. */
 const windowRounds = 3;
@@ -43,18 +45,22 @@ export async function warmUp(
     return cost;
   };
   // A light load would need many minutes for the commands, so a heavy one comes first.
+  const inFlight = session.regions === undefined ? openMin : inFlightAcrossRegions;
   const heavy = floods.map((flood) =>
-    isLight(flood) ? { ...flood, open: Math.ceil(openMin / perMessage(flood)) } : flood,
+    isLight(flood, inFlight) ? { ...flood, open: Math.ceil(inFlight / perMessage(flood)) } : flood,
   );
   if (extent !== "steady") {
-    await sendRound(floods.every(isLight) ? floods : floods.filter((flood) => !isLight(flood)), extent);
+    await sendRound(
+      floods.every((flood) => isLight(flood)) ? floods : floods.filter((flood) => !isLight(flood)),
+      extent,
+    );
     session.journal.warmUps.push({ name, commands, seconds: seconds(), isWarm: commands >= warmUpCommands });
     return;
   }
   const bar = session.bar("commands of the warm-up", warmUpCommands);
   const costs: number[] = [];
   while (!isWarm(commands, costs) && seconds() < warmUpSecondsMax) {
-    const isHeavier = commands < warmUpCommands && floods.some(isLight);
+    const isHeavier = commands < warmUpCommands && floods.some((flood) => isLight(flood, inFlight));
     const roundStart = seconds();
     const cost = await sendRound(isHeavier ? heavy : floods, { seconds: roundSeconds / floods.length });
     // A slow cluster needs many seconds for the commands in flight, so such a round counts as several.
@@ -73,6 +79,6 @@ export function perMessage({ batched, batch = batchCommands }: Flood): number {
   return batched ? batch : 1;
 }
 
-function isLight(flood: Flood): boolean {
-  return (flood.open ?? openMin) * perMessage(flood) < openMin;
+function isLight(flood: Flood, inFlight = openMin): boolean {
+  return (flood.open ?? openMin) * perMessage(flood) < inFlight;
 }

@@ -13,6 +13,7 @@ import { floodCommand } from "../../client/flood.ts";
 import { ledgerOf } from "../../client/ledger.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { saysOk } from "../../state-machine/outcome-bytes.ts";
+import type { Regions } from "../regions/regions.ts";
 import type { Settings } from "../report/run-file.ts";
 import { type SweepFlags, type WorkloadFlags, workloadNames } from "./flags.ts";
 import { moduleFile, ownRoot } from "./installation.ts";
@@ -46,6 +47,8 @@ export type Workload = {
   readonly generators?: number;
   /** The keys, one for each generator, stand for the demo's one client: they share its limit of commands in flight. */
   readonly isOneClient?: boolean;
+  /** Where the keys are, with `--regions`. */
+  readonly regions?: Regions;
 };
 
 /** The result of preparing a ledger: the hashes of all keys, and what a workload's `setup` has returned. */
@@ -57,6 +60,8 @@ export type Sender = { readonly client: JunoClient; readonly owner: string };
 export type Driver = {
   readonly workload: Workload;
   readonly senders: readonly Sender[];
+  /** The number of each sender's key among those of all generators; its own place unless given. */
+  readonly keys?: readonly number[];
   /**
    * Sends `count` commands in one message, with the key of this number modulo the keys. Rejects if one is refused.
    * Only a load that may mix commands and queries calls `onPart`.
@@ -145,7 +150,11 @@ export function loadTitle(settings: Settings): string {
     settings.inFlight === undefined ? [] : [`up to ${settings.inFlight.toLocaleString("en")} commands in flight`];
   const { nodes } = settings;
   const target = typeof nodes === "number" ? `, on ${nodes} ${nodes === 1 ? "node" : "nodes"}` : "";
-  const choices = [...inFlight, ...single.map((name) => `${name}=${settings[name]}`), ...set];
+  const regions = Array.isArray(settings.regions)
+    ? [`in ${settings.regions.length} emulated ${settings.regions.length === 1 ? "region" : "regions"}`]
+    : [];
+  const layout = settings.sharedLayout === undefined ? [] : [`all sizes in the layout ${settings.sharedLayout}`];
+  const choices = [...regions, ...layout, ...inFlight, ...single.map((name) => `${name}=${settings[name]}`), ...set];
   return `${[workloadTitle(settings) + target, ...choices].join(", ")}; ${runsTitle(settings)}`;
 }
 
@@ -206,18 +215,19 @@ export async function driverOf(
     return {
       workload,
       senders,
+      keys,
       next: () => demoPayload,
       send: (key, count) => sendDemo(at(senders, key).client, count),
     };
   if (workload.file !== undefined) {
     const commandOf = await ownCommands(at(senders, 0).client, workload, prepared, options.random);
-    return ownDriver(senders, workload, (key) => commandOf(at(keys, key)));
+    return { ...ownDriver(senders, workload, (key) => commandOf(at(keys, key))), keys };
   }
   const accounts = { owners: prepared.owners, count: workload.accounts };
   const sendOf = workload.name === "money" ? transfersOf : balancesOf;
   const sends = await Promise.all(senders.map(({ client }, i) => sendOf(client, at(keys, i), accounts, options)));
   const next = (key: number): Uint8Array => payloadOf(transferCall(accounts, at(keys, key), options.random));
-  return { workload, senders, next, send: (key, count) => at(sends, key)(count) };
+  return { workload, senders, keys, next, send: (key, count) => at(sends, key)(count) };
 }
 
 function ownDriver(

@@ -4,7 +4,7 @@ import { type Picture, picture } from "../report/charts.ts";
 import { shown } from "../report/result-table.ts";
 import type { RunFile } from "../report/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../report/series.ts";
-import { stageMetric, stageNames } from "./stages.ts";
+import { type Stage, stageMetric, stageNames } from "./stages.ts";
 
 /** One rate of one variant. `stages` follows `stageNames`; it and `measured` are in milliseconds, or in percent. */
 type Bar = {
@@ -15,7 +15,12 @@ type Bar = {
 };
 
 export const stagesNote =
-  "each stage is a median of its own, so their sum may differ from the measured one. The rest has the client's work, the way to the leader and back, and the waits between threads.";
+  "each stage is a median of its own. The rest is what they leave of the measured one: the client's work, the way to the leader and back, and the waits between threads.";
+
+/** Run files of version 0.7 split one stage in two. */
+const formerParts: Partial<Record<Stage, readonly string[]>> = {
+  "syncs and votes": ["the log's syncs", "rounds of votes"],
+};
 
 function barsOf(summary: readonly Summary[]): Bar[] {
   const [first] = stageNames;
@@ -27,7 +32,9 @@ function barsOf(summary: readonly Summary[]): Bar[] {
         ofMetric(summary, metric).find((one) => one.x === x && one.series === labelled(variant, name))?.median ?? 0;
       return {
         name: labelled(variant, `${x.toLocaleString("en")}/s`),
-        stages: stageNames.map((stage) => medianOf(stageMetric, stage)),
+        stages: stageNames.map((stage) =>
+          [stage, ...(formerParts[stage] ?? [])].reduce((ms, part) => ms + medianOf(stageMetric, part), 0),
+        ),
         measured: medianOf("latency", "p50"),
         isSaturated: medianOf("saturated", "open loop") >= 0.5,
       };
@@ -36,11 +43,8 @@ function barsOf(summary: readonly Summary[]): Bar[] {
 
 /** Empty for a run without stages. */
 export function stageTable(summary: readonly Summary[]): string[][] {
-  const lines = barsOf(summary).map(({ name, stages, measured }) => {
-    const sum = stages.reduce((total, ms) => total + ms, 0);
-    return [name, ...[...stages, sum, measured].map(shown), ""];
-  });
-  return lines.length === 0 ? [] : [["median in ms", ...stageNames, "sum", "measured", ""], ...lines];
+  const lines = barsOf(summary).map(({ name, stages, measured }) => [name, ...[...stages, measured].map(shown), ""]);
+  return lines.length === 0 ? [] : [["median in ms", ...stageNames, "measured", ""], ...lines];
 }
 
 /** Empty for a run without stages, as before version 0.7. */

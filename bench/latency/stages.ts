@@ -5,8 +5,8 @@ import type { Durations, NodeStatus } from "../../cluster/status/node-status.ts"
 export const stageNames = [
   "sent late",
   "waiting for a batch",
-  "the log's syncs",
-  "rounds of votes",
+  // One stage: a write also waits for the sync before it, and a vote for its follower's disk, and the leader counts neither apart.
+  "syncs and votes",
   "applying",
   "client and back (the rest)",
 ] as const;
@@ -15,9 +15,6 @@ export const stageMetric = "median by stage";
 
 /** A node's durations between two readings, by name. */
 export type Counted = Readonly<Record<string, Durations>>;
-
-/** A node syncs the entries before it acknowledges them, and its lock before it votes to commit. */
-const syncsPerCommit = 2;
 
 export function countedBetween(before: Pick<NodeStatus, "durations">, after: Pick<NodeStatus, "durations">): Counted {
   const less = (later: readonly number[] = [], earlier: readonly number[] = []): number[] =>
@@ -57,14 +54,11 @@ export function stagesOf(
   if (leader === undefined || countOf(leader.batch_wait_duration) === 0) return undefined;
   const waiting = medianMs(leader.lane_wait_duration) + medianMs(leader.batch_wait_duration);
   const commit = medianMs(leader.commit_duration);
-  // A quorum may be quicker than the leader's own disk.
-  const syncs = Math.min(commit, syncsPerCommit * medianMs(leader.log_sync_duration));
   const applying = medianMs(leader.apply_duration);
   return {
     "sent late": client.lateMs,
     "waiting for a batch": waiting,
-    "the log's syncs": syncs,
-    "rounds of votes": commit - syncs,
+    "syncs and votes": commit,
     applying,
     "client and back (the rest)": Math.max(0, client.p50Ms - client.lateMs - waiting - commit - applying),
   };

@@ -1,6 +1,5 @@
 /** Floods a cluster in network namespaces, from a process in the namespace of their bridge. */
-import { chooseLayout } from "../../cluster/node/choose-layout.ts";
-import { availableProcessors } from "../../config/available-processors.ts";
+
 import type { EngineName } from "../../pools/engine.ts";
 import { type Host, mustHave } from "../harness/bench-cluster.ts";
 import { floodEntrant } from "../harness/flood-entrant.ts";
@@ -11,7 +10,8 @@ import { answerJob, askProcess } from "../harness/measuring-process.ts";
 import type { Observed } from "../harness/observe.ts";
 import type { Session } from "../harness/session.ts";
 import { silentSession } from "../harness/session.ts";
-import { readRoom, type Turns, takeTurns } from "../harness/take-turns.ts";
+import { sharedLayout } from "../harness/shared-layout.ts";
+import { type Turns, takeTurns } from "../harness/take-turns.ts";
 import type { Workload } from "../harness/workloads.ts";
 import type { Row } from "../report/series.ts";
 import { bridgeAddress, makeHosts } from "./network-namespace.ts";
@@ -52,9 +52,7 @@ export async function measureOnHosts(job: HostsJob, session: Session): Promise<H
 /** Each node has its own address, so it would choose its threads as if it had this machine to itself. */
 function withSharedLayout(nodes: number, { set, settings }: Session): readonly string[] {
   if (settings.has("threads.layout")) return set;
-  const machine = { processors: availableProcessors(), memoryBytes: readRoom().bytesMax };
-  const { layout } = chooseLayout({ ...machine, nodes, syncMs: () => 0, longCommands: () => false });
-  return [...set, `threads.layout=${layout}`];
+  return [...set, `threads.layout=${sharedLayout(nodes)}`];
 }
 
 export function networkName({ mbit, delayMs }: Network): string {

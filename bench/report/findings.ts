@@ -101,8 +101,8 @@ export function factsOf({ setup, conditions }: RunFile): Record<string, string |
 export type Warning = { readonly short: string; readonly long: string };
 
 /** Reasons to doubt the figures of a run. */
-export function warningsOf({ setup, conditions }: RunFile): Warning[] {
-  const { warmUps = [], observations = [], clusters = [] } = conditions ?? {};
+export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] {
+  const { warmUps = [], observations = [], clusters = [], parts = [] } = conditions ?? {};
   const warnings: Warning[] = [];
   const where = (names: readonly string[]): string => listed(names) && ` (${listed(names)})`;
   const cold = warmUps.filter(({ isWarm }) => !isWarm).map(({ name }) => name);
@@ -130,11 +130,22 @@ export function warningsOf({ setup, conditions }: RunFile): Warning[] {
   const disturbed = [...floods.values()].filter(
     (runs) => 2 * runs.filter(({ otherPrograms }) => otherPrograms > otherProgramsMax).length >= runs.length,
   );
-  const counted = [...disturbed.flat(), ...withoutGateway.filter(({ load }) => load !== "flood"), ...clusters];
+  const counted = [
+    ...disturbed.flat(),
+    ...withoutGateway.filter(({ load }) => load !== "flood"),
+    ...clusters,
+    ...parts,
+  ];
   const others = Math.max(...counted.map(({ otherPrograms = 0 }) => otherPrograms));
   if (others > otherProgramsMax) {
     const short = `Other programs used up to ${Math.round(100 * others)} % of the machine.`;
     warnings.push({ short, long: short });
+  }
+  const sweepsLayouts = /threads\.layout=\w+,\w+(,|$)/.test(String(settings.set));
+  const sweepsSizes = [settings.nodes].flat().length > 1;
+  if (sweepsSizes && !sweepsLayouts && new Set(clusters.flatMap(({ layouts }) => layouts)).size > 1) {
+    const short = "The sizes had different layouts of threads.";
+    warnings.push({ short, long: `${short} To compare them, choose one with --set threads.layout.` });
   }
   const machines = setup.hosts?.filter(({ role }) => role.startsWith("node")) ?? [setup];
   if (clusters.length > 0 && machines.some(({ storage }) => storage?.includes(inMemoryMark))) {
@@ -178,10 +189,9 @@ export function limitsOf({ conditions, setup }: RunFile): Limit[] {
   const limited = [...groups.values()]
     .map((runs) => runs.filter(({ load }) => load !== "sustained"))
     .filter((runs) => runs.length > 0);
-  // On other systems, a thread's time already includes its waits for the disk.
-  const omitsWaits = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
+  const isLinux = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
   return limited.map((runs) => {
-    const limit = findLimit(runs, limited, omitsWaits);
+    const limit = findLimit(runs, limited, isLinux || runs.every(({ omitsWaits }) => omitsWaits));
     return { name: runs[0]?.name ?? "", ...limit, ...resourceNames[limit.resource] };
   });
 }

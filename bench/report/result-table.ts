@@ -1,6 +1,7 @@
 /** Renders a run's medians and spreads as a text table. */
 
 import { setupLine } from "../harness/setup.ts";
+import { isRegionFigure, regionTables } from "../regions/region-report.ts";
 import { findingsOf } from "./findings.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
@@ -32,10 +33,12 @@ export function shownWithSpread(one: Summary | undefined): string {
 
 /** Renders the headline's figures, the notes, and the setup. */
 export function renderResult(file: RunFile, headline: Headline): string {
-  const { setup, settings, summary, notes, errors } = file;
+  const { setup, settings, notes, errors } = file;
+  const summary = file.summary.filter((figure) => !isRegionFigure(figure, settings));
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   return [
     ...renderTable(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
+    ...renderTable(regionTables(file, shownWithSpread)),
     ...findingsOf(file),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),

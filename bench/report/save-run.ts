@@ -5,6 +5,7 @@ import { commandLine } from "../../config/juno-command.ts";
 import { readRun } from "../compare.ts";
 import { installCommand, isInstalled } from "../harness/installation.ts";
 import type { Journal } from "../harness/journal.ts";
+import { regionPictures } from "../regions/region-report.ts";
 import { annotated, type Picture } from "./charts.ts";
 import { writeFiguresPage } from "./figures-page.ts";
 import { limitLine, warningsOf } from "./findings.ts";
@@ -65,11 +66,12 @@ export function captionWarningsOf(file: RunFile): string[] {
 function shownBy({ shows }: Picture, file: RunFile): RunFile {
   if (shows === undefined || file.conditions === undefined) return file;
   const isShown = ({ name }: { readonly name: string }): boolean => shows(name);
-  const { clusters, warmUps, observations } = file.conditions;
+  const { clusters, warmUps, observations, parts = [] } = file.conditions;
   const conditions = {
     clusters: clusters.filter(isShown),
     warmUps: warmUps.filter(isShown),
     observations: observations.filter(isShown),
+    parts: parts.filter(isShown),
   };
   return { ...file, conditions };
 }
@@ -87,7 +89,9 @@ export function drawAll(
   file: RunFile,
   say: Say = () => undefined,
 ): Promise<string[]> {
-  const wanted = pictures(file).filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
+  const wanted = [...pictures(file), ...regionPictures(file)].filter(
+    ({ name }) => folder !== publishedFolder || name in publishedPictures,
+  );
   return drawPictures(
     folder,
     wanted.map((picture) => captioned(picture, file)),

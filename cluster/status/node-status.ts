@@ -73,6 +73,8 @@ export type NodeStatus = {
   readonly layoutReason?: string;
   /** Seconds that each thread of actors was busy. */
   readonly threads?: Readonly<Record<string, number>>;
+  /** Processor time of each thread that works in order. Unlike `threads`, it leaves out waits for a core or the disk. */
+  readonly threadsCpuMs?: Readonly<Record<string, number>>;
   /** Histograms in seconds, by name: `lane_wait_duration`, `batch_wait_duration`, `commit_duration`, `log_sync_duration`, `apply_duration`. */
   readonly durations?: Readonly<Record<string, Durations>>;
   /** Present while more validators than may lie report other results or states than it has. */

@@ -7,6 +7,7 @@ import { runSlow, runSoon } from "../../transport/turn.ts";
 import type { Boot, Control, ThreadBoot } from "./boot.ts";
 import { exposeActor } from "./expose-actor.ts";
 import { mayBlock } from "./layout.ts";
+import { readThreadsCpuMs } from "./thread-cpu.ts";
 
 type Host = (boot: Boot) => Control | Promise<Control>;
 
@@ -34,5 +35,13 @@ for (const [a, b] of localEdges) {
 }
 for (const { actor, notes, control } of seats) {
   const { host } = await hosts[actor]();
-  exposeActor(await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes }), control);
+  const hosted = await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes });
+  const status: Control["status"] = async () => {
+    const [own, threadsCpuMs] = await Promise.all([
+      hosted.status(),
+      readThreadsCpuMs(name.slice(setup.name.length + 1)),
+    ]);
+    return { ...own, threadsCpuMs };
+  };
+  exposeActor({ ...hosted, status }, control);
 }

@@ -103,6 +103,8 @@ export type ActorStatus = {
   readonly edges: Record<string, EdgeStatus>;
   readonly counters: Record<string, number>;
   readonly facts: object;
+  /** Of the actor's thread and its helpers, by name. */
+  readonly threadsCpuMs?: Readonly<Record<string, number>>;
 };
 
 /** The calls that the main thread makes to an actor, over Comlink. */

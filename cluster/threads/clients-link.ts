@@ -8,6 +8,7 @@ import type { Checked } from "../../wire/types.ts";
 import { events, orders, unwrittenBytesMax, viewedBytesMax, viewsMax } from "./clients-protocol.ts";
 import type { ClientsBoot } from "./clients-thread.ts";
 import type { Incoming, Sockets } from "./receiver-connections.ts";
+import { countHelperThread } from "./thread-cpu.ts";
 
 export type ClientsLink = Sockets & {
   /** The address with its real port. Rejects with one line that says what to correct. */
@@ -42,6 +43,7 @@ export function startClientsThread(
     workerData: { name, listenClients, tls, queueBytesMax, timeoutScale } satisfies ClientsBoot,
     resourceLimits: threadMemory,
   });
+  countHelperThread("clients", worker);
   const link: Link = { worker, deliver, waitingFrames, open: new Set(), packer: undefined, unwrittenBytes: 0 };
   const { promise: listening, resolve, reject } = Promise.withResolvers<string>();
   worker.on("message", (message: Uint8Array | Checked<string>) => {

@@ -193,13 +193,30 @@ test("busy cores are not the limit where more commands in flight make each much 
 
 test("a thread that alternates between computing and syncing is the limit", (t) => {
   const run = runOn("ext4", 3, "single", 16);
-  const limitWith = (threadName: string, system: string): string | undefined => {
+  const limitWith = (threadName: string, system: string, omitsWaits = false): string | undefined => {
     const usage = { ...idle, thread: 0.77, disk: 0.14 };
-    const observations = [{ ...run.conditions?.observations[0], threadName, usage } as Observation];
+    const observations = [{ ...run.conditions?.observations[0], threadName, usage, omitsWaits } as Observation];
     const conditions = { clusters: [], warmUps: [], observations };
     return findingsOf({ ...run, setup: { ...run.setup, system }, conditions })[0];
   };
   t.is(limitWith("actors", "Linux 6"), "Limited by one thread of a node (with its syncs, actors was 91 % busy).");
   t.regex(limitWith("applier", "Linux 6") ?? "", /commands in flight/, "another thread syncs");
   t.regex(limitWith("actors", "Darwin 25") ?? "", /commands in flight/, "its time includes the syncs");
+  t.is(limitWith("actors", "Darwin 25", true), limitWith("actors", "Linux 6"));
+});
+
+test("sizes with different layouts get a warning, as does a pool next to other programs", (t) => {
+  const clusters = ["spread", "single"].map((name) => ({
+    name,
+    layouts: [name],
+    timeoutScale: 1,
+    elections: 0,
+    handOvers: 0,
+  }));
+  const conditions = { clusters, warmUps: [], observations: [], parts: [{ name: "pool", otherPrograms: 0.8 }] };
+  const warningsWith = (...set: string[]) =>
+    captionWarningsOf(sampleRun("flood", { conditions, settings: { nodes: [4, 7], set } }));
+  const others = "Other programs used up to 80 % of the machine.";
+  t.deepEqual(warningsWith(), [others, "The sizes had different layouts of threads."]);
+  t.deepEqual(warningsWith("threads.layout=spread,single"), [others]);
 });

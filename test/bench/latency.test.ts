@@ -4,8 +4,9 @@ import { drainSeconds, tallyOf } from "../../bench/harness/generator.ts";
 import { percentileMs } from "../../bench/harness/hdr.ts";
 import { createRandom } from "../../bench/harness/random.ts";
 import { isLowerBound } from "../../bench/latency/lower-bounds.ts";
+import { latencyTable } from "../../bench/latency/rate-table.ts";
 import { countedBetween, medianMs, stageMetric, stagesOf } from "../../bench/latency/stages.ts";
-import { latencyBenchmark, latencyTable } from "../../bench/latency.ts";
+import { latencyBenchmark } from "../../bench/latency.ts";
 import { renderTable } from "../../bench/report/result-table.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
 import { createHistogram, durationsOf, observe } from "../../cluster/status/histogram.ts";
@@ -45,8 +46,8 @@ test("the stages are the leader's, cover only the measurement, and leave the res
   const counted = countedBetween({ durations: { commit_duration: durations(500, 500) } }, { durations: leader });
   const stagesAt = (p50Ms: number) =>
     Object.values(stagesOf([follower, counted], { p50Ms, lateMs: 0.75 }) ?? {}).map((ms) => Number(ms.toFixed(6)));
-  t.deepEqual(stagesAt(12), [0.75, 1.5, 3, 5, 0.25, 1.5]);
-  t.deepEqual(stagesAt(10), [0.75, 1.5, 3, 5, 0.25, 0]);
+  t.deepEqual(stagesAt(12), [0.75, 1.5, 8, 0.25, 1.5]);
+  t.deepEqual(stagesAt(10), [0.75, 1.5, 8, 0.25, 0]);
   t.is(stagesOf([follower], { p50Ms: 12, lateMs: 0 }), undefined);
 });
 
@@ -128,7 +129,7 @@ test("pictures mark lower bounds, also of a run file that has only the count", (
   t.notRegex(percentiles, /14001/, "the curve ends at its first lower bound");
 });
 
-test("the table of stages has their sum next to the measured median", (t) => {
+test("the table of stages ends with the measured median, and merges the syncs and votes of an older run", (t) => {
   const stages = stagesOf([{ batch_wait_duration: durations(1), commit_duration: durations(2) }], {
     p50Ms: 4,
     lateMs: 0,
@@ -142,6 +143,21 @@ test("the table of stages has their sum next to the measured median", (t) => {
   }));
   t.regex(
     textOf([...rows, ...staged]),
-    /\n\nmedian in ms .* sum +measured\n100\/s +0\.00 +1\.00 +0\.00 +2\.00 +0\.00 +1\.00 +4\.00 +4\.00$/,
+    /\n\nmedian in ms .*rest\) +measured\n100\/s +0\.00 +1\.00 +2\.00 +0\.00 +1\.00 +4\.00$/,
   );
+  const older = staged.flatMap((row) =>
+    row.series === "syncs and votes"
+      ? ["the log's syncs", "rounds of votes"].map((series) => ({ ...row, series, value: 1 }))
+      : row,
+  );
+  t.is(textOf([...rows, ...older]), textOf([...rows, ...staged]));
+});
+
+test("the curves label the rates that were not sustained", (t) => {
+  const high = rowsAt(50_000, 1, saturated);
+  const verdict = { ...(high[0] as Row), series: "open loop", metric: "saturated", value: 1 };
+  const [curves] = latencyBenchmark.pictures(
+    sampleRun("latency", { rows: [...rowsAt(100, 1, sustained), ...high, verdict] }),
+  );
+  t.deepEqual(JSON.stringify(curves).match(/(?<="series":"overloaded","x":100,"y":)\d+/g), ["13771", "14705"]);
 });

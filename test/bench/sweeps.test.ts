@@ -9,9 +9,9 @@ import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
-import { variantsOf } from "../../bench/harness/sweep.ts";
+import { sweepSettings, variantsOf, withOneLayout } from "../../bench/harness/sweep.ts";
 import { byThread } from "../../bench/harness/thread-times.ts";
-import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
+import { type Driver, demoOf, demoPayload, loadTitle } from "../../bench/harness/workloads.ts";
 import { summarize } from "../../bench/report/series.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
@@ -38,6 +38,18 @@ test("variants are all combinations, named by what differs", (t) => {
     down: 1,
     set: ["consensus.tickMs=5", "threads.layout=single"],
   });
+});
+
+test("all sizes get the layout of the largest, unless the user chooses", (t) => {
+  const unset = { settings: new Map() };
+  const sizes = [1, 64].map((nodes) => ({ label: "", nodes, set: [] }));
+  // On its own, the lone node would spread over these eight processors.
+  const variants = withOneLayout(sizes, unset, 8);
+  t.like(variants, [{ layout: "single" }, { layout: "single" }]);
+  t.regex(loadTitle(sweepSettings({ nodes: [1, 64] }, variants)), /all sizes in the layout single/);
+  t.truthy(variantsOf({ nodes: [1, 4] }, unset)[0]?.layout);
+  t.is(variantsOf({ open: [1, 4] }, unset)[0]?.layout, undefined);
+  t.deepEqual(withOneLayout(sizes, { settings: readNodeSettings(["threads.layout=single,spread"], {}) }, 8), sizes);
 });
 
 test("a flood lasts for its time, and counts the answers that it waits for", async (t) => {

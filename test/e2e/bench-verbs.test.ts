@@ -161,7 +161,7 @@ test.serial("latency", async (t) => {
     [...percentiles].sort((a, b) => a - b),
   );
   t.is(oneOf(at, "unanswered"), 0);
-  for (const stage of ["the log's syncs", "applying"]) t.true(oneOf(at, "median by stage", stage) > 0, stage);
+  for (const stage of ["syncs and votes", "applying"]) t.true(oneOf(at, "median by stage", stage) > 0, stage);
   const staged = rowsOf(at, "median by stage").reduce((sum, { value }) => sum + value, 0);
   t.true(staged >= oneOf(at, "latency", "p50") - 1e-9, "the rest is shown");
   const answered = oneOf(at, "answered");

@@ -1,0 +1,130 @@
+/** The pictures of latencies by rate. */
+import { at, loadTitle } from "../harness/workloads.ts";
+import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "../report/charts.ts";
+import type { RunFile } from "../report/run-file.ts";
+import { labelled, ofMetric, type Summary } from "../report/series.ts";
+import { isLowerBound, isMedianLowerBound } from "./lower-bounds.ts";
+import { type Line, linesOf, seriesName, variantOf } from "./rate-table.ts";
+import { stagePictures } from "./stage-report.ts";
+
+export function latencyPictures(file: RunFile): Picture[] {
+  const { benchmark, setup, settings, summary } = file;
+  const [latencies, answered] = [ofMetric(summary, "latency"), ofMetric(summary, "answered")];
+  const lines = linesOf(summary, Number(settings.seconds)).filter(
+    (line) => line.answered.metric !== "answered by kind",
+  );
+  const direct = lines.filter((line) => line.answered.metric === "answered");
+  const y = { title: "ms from when due", scale: "log" } as const;
+  const curves = (title: string, percentile: string): Panel => {
+    const points = direct.flatMap(({ answered: { series, x, median }, unanswered, isOverloaded }) =>
+      latencies
+        .filter((one) => one.x === x && one.series === labelled(variantOf(series), percentile))
+        .map((one) => ({
+          ...pointOf(one, unanswered, isOverloaded),
+          series: variantOf(series),
+          x: median,
+          order: Number(x),
+        })),
+    );
+    return { title, x: { title: "answered, commands/s" }, y, marks: marksOf(points, true) };
+  };
+  const percentiles: Panel = {
+    title: "Percentiles by offered rate (first run)",
+    width: 620,
+    x: {
+      title: "N, where one in N commands waits longer",
+      scale: "log",
+      values: [1, 2, 10, 100, 1000, 10_000, 100_000],
+    },
+    y,
+    marks: marksOf(percentilePoints(file), false),
+  };
+  const draw = (name: string, question: string, shown: readonly Line[], ...panels: Panel[]): Picture =>
+    picture(
+      name,
+      setup,
+      { question, load: `steady rates of ${loadTitle(settings)}`, warnings: doubtLines(shown) },
+      panels,
+    );
+  const ways: Panel = {
+    x: { title: "offered, commands/s", scale: "log" },
+    y,
+    title: "Median latency, by library and gateway",
+    marks: marksOf(
+      lines.flatMap(({ p50, unanswered, isOverloaded }) =>
+        p50 === undefined ? [] : pointOf(p50, unanswered, isOverloaded),
+      ),
+      true,
+    ),
+  };
+  const question = "How does latency grow with throughput?";
+  if (latencies.length === 0) return [draw("latency", question, lines, ways)];
+  const hasGateway = ofMetric(summary, "answered by the gateway").length > 0;
+  return [
+    draw(benchmark, question, direct, curves("Median", "p50"), curves("99th percentile", "p99")),
+    ...(answered.every(({ series }) => series === seriesName)
+      ? [draw(`${benchmark}-percentiles`, "How long do the slowest commands wait?", direct, percentiles)]
+      : []),
+    ...stagePictures(file),
+    ...(hasGateway ? [draw("latency-gateway", "How much latency does the gateway add?", lines, ways)] : []),
+  ];
+}
+
+/** `isBound` is set if the latency is only a lower bound. */
+type LatencyPoint = Point & { readonly isBound?: true; readonly isOverloaded?: true };
+
+function pointOf(latency: Summary, unanswered: Summary | undefined, isOverloaded: boolean): LatencyPoint {
+  return {
+    ...at(pointsOf([latency]), 0),
+    ...(isMedianLowerBound(latency, unanswered) && { isBound: true }),
+    ...(isOverloaded && { isOverloaded }),
+  };
+}
+
+function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"] {
+  const bounds = points.filter(({ isBound }) => isBound).map(({ x, y }) => ({ series: "at least", x, y }));
+  const labels = [
+    { kind: "label", align: "left", points: bounds },
+    { kind: "label", align: "right", points: overloadLabels(points) },
+  ] as const;
+  return [{ kind: "line", dots, points }, ...labels.filter((mark) => mark.points.length > 0)];
+}
+
+/** A label's height, as a share of the logarithmic axis. */
+const labelShare = 0.06;
+
+/** Explains why a curve rises steeply or turns back. Points at nearly the same height share a label. */
+function overloadLabels(points: readonly LatencyPoint[]): Point[] {
+  const heights = points.map(({ y }) => y);
+  const factorMin = Math.max(10, Math.max(...heights) / Math.min(...heights)) ** labelShare;
+  const labels: Point[] = [];
+  for (const { x, y } of points.filter(({ isOverloaded }) => isOverloaded).sort((a, b) => a.y - b.y))
+    if (y >= factorMin * (labels.at(-1)?.y ?? 0)) labels.push({ series: "overloaded", x, y });
+  return labels;
+}
+
+/** A caption has one line for warnings, so it names the highest of the doubtful rates, and counts the others. */
+function doubtLines(lines: readonly Line[]): string[] {
+  const [highest, ...others] = lines
+    .filter(({ doubts, isDistorted }) => isDistorted && doubts !== "")
+    .sort((a, b) => Number(b.answered.x) - Number(a.answered.x));
+  if (highest === undefined) return [];
+  const { way, answered, doubts } = highest;
+  const named = `${way} at ${answered.x}/s${answered.runs > 1 ? ", worst run" : ""}: ${doubts}.`;
+  return others.length > 0 ? [named, `Other rates with late or unanswered commands: ${others.length}.`] : [named];
+}
+
+/** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */
+function percentilePoints({ rows, samples }: RunFile): LatencyPoint[] {
+  const curves = Map.groupBy(inverse(samplePoints(samples.filter(({ run }) => run === 1))), ({ series }) => series);
+  return [...curves].flatMap(([series, points]) => {
+    const counted = rows.find(({ metric, run, x }) => metric === "unanswered" && run === 1 && `${x}/s` === series);
+    const end = points.findIndex(({ y }) => isLowerBound(y, counted?.value ?? 0));
+    return end < 0 ? points : [...points.slice(0, end), { ...at(points, end), isBound: true }];
+  });
+}
+
+/** Replaces percentile p by 100 / (100 - p), as in "1 in 100"; omits 100, for which that is infinite. */
+function inverse(points: readonly Point[]): Point[] {
+  return points.filter(({ x }) => Number(x) < 100).map((point) => ({ ...point, x: 100 / (100 - Number(point.x)) }));
+}
