@@ -83,24 +83,21 @@ function pointOf(latency: Summary, unanswered: Summary | undefined, isOverloaded
 
 function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"] {
   const bounds = points.filter(({ isBound }) => isBound).map(({ x, y }) => ({ series: "at least", x, y }));
-  const labels = [
+  const overloaded = points.filter(({ isOverloaded }) => isOverloaded);
+  const remarks = [
+    { kind: "hollow", points: overloaded },
     { kind: "label", align: "left", points: bounds },
-    { kind: "label", align: "right", points: overloadLabels(points) },
+    { kind: "label", align: "right", points: overloadLabels(overloaded) },
   ] as const;
-  return [{ kind: "line", dots, points }, ...labels.filter((mark) => mark.points.length > 0)];
+  return [{ kind: "line", dots, points }, ...remarks.filter((mark) => mark.points.length > 0)];
 }
 
-/** A label's height, as a share of the logarithmic axis. */
-const labelShare = 0.06;
-
-/** Explains why a curve rises steeply or turns back. Points at nearly the same height share a label. */
-function overloadLabels(points: readonly LatencyPoint[]): Point[] {
-  const heights = points.map(({ y }) => y);
-  const factorMin = Math.max(10, Math.max(...heights) / Math.min(...heights)) ** labelShare;
-  const labels: Point[] = [];
-  for (const { x, y } of points.filter(({ isOverloaded }) => isOverloaded).sort((a, b) => a.y - b.y))
-    if (y >= factorMin * (labels.at(-1)?.y ?? 0)) labels.push({ series: "overloaded", x, y });
-  return labels;
+/** Explains why a curve rises steeply or turns back. Its leftmost overloaded point has room for the label. */
+function overloadLabels(overloaded: readonly Point[]): Point[] {
+  return [...Map.groupBy(overloaded, ({ series }) => series).values()].map((points) => {
+    const { x, y } = points.reduce((leftmost, point) => (point.x < leftmost.x ? point : leftmost));
+    return { series: "hollow: overloaded", x, y };
+  });
 }
 
 /** A caption has one line for warnings, so it names the highest of the doubtful rates, and counts the others. */

@@ -56,6 +56,8 @@ type Mark =
   | { readonly kind: "guide"; readonly points: readonly Point[] }
   /** The name of each point's series, above the point. It starts or ends there. */
   | { readonly kind: "label"; readonly points: readonly Point[]; readonly align: "left" | "right" }
+  /** Makes these dots of a line hollow. */
+  | { readonly kind: "hollow"; readonly points: readonly Point[] }
   /** A row for each x, with a dot for each series. */
   | { readonly kind: "dots"; readonly points: readonly Point[] }
   /** Horizontal bars, one for each series; dots on a logarithmic axis. */
@@ -246,6 +248,8 @@ function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
     ];
   }
   const at = { x: encode("x", x), y: encode("y", y) };
+  if (mark.kind === "hollow")
+    return [{ data, mark: { type: "circle", color: "white", size: 20, opacity: 1 }, encoding: at }];
   if (mark.kind === "label") {
     const dx = mark.align === "left" ? 4 : -4;
     const text = { type: "text", align: mark.align, baseline: "bottom", dx, dy: -3, fontSize: 10, color: "#555555" };

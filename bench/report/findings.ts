@@ -72,8 +72,9 @@ export function findingsOf(file: RunFile): string[] {
 }
 
 /** A fact is undefined if the run file does not have it, as before version 0.6. */
-export function factsOf({ setup, conditions }: RunFile): Record<string, string | undefined> {
-  const { clusters = [], observations = [] } = conditions ?? {};
+export function factsOf(file: RunFile): Record<string, string | undefined> {
+  const { setup, conditions } = file;
+  const { clusters = [] } = conditions ?? {};
   const distinct = (values: readonly (string | number)[]): string | undefined =>
     new Intl.ListFormat("en-GB").format(new Set(values.map(String))) || undefined;
   const layouts = Map.groupBy(clusters, (cluster) => cluster.layouts.join("+"));
@@ -82,10 +83,7 @@ export function factsOf({ setup, conditions }: RunFile): Record<string, string |
     const names = all.map(({ name }) => name).filter((name) => name !== "" && !name.includes(layout));
     return isEvident || names.length === 0 ? layout : `${layout} (${listed(names)})`;
   });
-  const changes =
-    observations.length > 0
-      ? observations.map(({ name, leaderChanges }) => ({ name, count: leaderChanges }))
-      : clusters.map(({ name, elections, handOvers }) => ({ name, count: elections + handOvers }));
+  const changes = leaderChangesOf(file);
   const where = listed(changes.filter(({ count }) => count > 0).map(({ name }) => name));
   const total = changes.reduce((sum, { count }) => sum + count, 0);
   return {
@@ -95,6 +93,14 @@ export function factsOf({ setup, conditions }: RunFile): Record<string, string |
     timeoutScale: distinct(clusters.map(({ timeoutScale }) => timeoutScale)),
     "leader changes": changes.length === 0 ? undefined : `${total}${where && ` (${where})`}`,
   };
+}
+
+/** During each measurement; for a run that observes none, during each cluster's life. */
+export function leaderChangesOf({ conditions }: RunFile): { readonly name: string; readonly count: number }[] {
+  const { clusters = [], observations = [] } = conditions ?? {};
+  return observations.length > 0
+    ? observations.map(({ name, leaderChanges }) => ({ name, count: leaderChanges }))
+    : clusters.map(({ name, elections, handOvers }) => ({ name, count: elections + handOvers }));
 }
 
 /** Whole sentences: `short` is for a caption, and `long` adds the series and the explanation for the output. */

@@ -13,7 +13,7 @@ import { ownRoot } from "../harness/installation.ts";
 import { commitText, type Setup } from "../harness/setup.ts";
 import { at, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
-import { factsOf, limitsOf } from "./findings.ts";
+import { leaderChangesOf, limitsOf } from "./findings.ts";
 import { originalThroughput } from "./original-juno.ts";
 import { shown, shownWithSpread, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
@@ -35,6 +35,7 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   throughput: "How does throughput change with cluster size?",
   "throughput-costs": "Costs by cluster size",
   latency: "How does latency grow with throughput?",
+  "latency-stages": "Where does a command's time go?",
   "latency-gateway": "How much latency does the gateway add?",
   flood: "How do the leader's batches follow the load?",
   "flood-effects": "Throughput, latency and memory",
@@ -133,13 +134,32 @@ function remarks(file: RunFile, named: RunFile | undefined): string {
 
 /** The facts that captions leave out: all of them for `named`, and for another run those that differ. */
 function conditions(file: RunFile, named: RunFile | undefined): string {
-  const factTexts = (run: RunFile): string[] =>
-    Object.entries({ Node: run.setup.node.slice(1), engine: run.setup.engine, ...factsOf(run) })
-      .filter(([, text]) => text !== undefined)
-      .map(([name, text]) => `${name} ${text}`);
-  const known = named === undefined || named.benchmark === file.benchmark ? [] : factTexts(named);
-  const facts = factTexts(file).filter((fact) => !known.includes(fact));
-  return facts.length === 0 ? "" : `Conditions: ${facts.join("; ")}.`;
+  const known = named === undefined || named.benchmark === file.benchmark ? [] : conditionSentences(named);
+  return conditionSentences(file)
+    .filter((sentence) => !known.includes(sentence))
+    .join(" ");
+}
+
+/** The run file also says which cluster had which layout, and how long a sync took in each run. */
+function conditionSentences(file: RunFile): string[] {
+  const { node, engine, storage, syncMs } = file.setup;
+  const { clusters = [] } = file.conditions ?? {};
+  const layouts = new Set(clusters.flatMap((cluster) => cluster.layouts.map((layout) => `\`${layout}\``)));
+  const scales = clusters.map(({ timeoutScale }) => timeoutScale);
+  const scale = [...new Set([Math.min(...scales), Math.max(...scales)])].join(" to ");
+  const changes = leaderChangesOf(file).reduce((sum, { count }) => sum + count, 0);
+  const sentences = [`Juno ran on Node.js ${node.slice(1)}, with the signature engine \`${engine}\`.`];
+  if (syncMs !== undefined)
+    sentences.push(`The quickest sync on ${storage} took less than ${Math.floor(syncMs) + 1} ms.`);
+  if (clusters.length === 0) return sentences;
+  return [
+    ...sentences,
+    `The nodes had the layout ${new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts)}.`,
+    `The clusters had a \`timeoutScale\` of ${scale}.`,
+    changes === 0
+      ? "No leader changed during a measurement."
+      : `The leader changed ${changes === 1 ? "once" : `${changes} times`}.`,
+  ];
 }
 
 function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
@@ -147,16 +167,18 @@ function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
 }
 
 function notesOn({ benchmark, settings, errors }: RunFile, named?: RunFile): string[] {
-  const longer = settings.headlineSeconds ? `, and each of the README's floods ${settings.headlineSeconds}` : "";
+  const longer = settings.headlineSeconds
+    ? `, except that the floods in the README's table lasted ${settings.headlineSeconds} seconds`
+    : "";
   const hasOwnDuration = settings.seconds && !settings.commands && settings.seconds !== named?.settings.seconds;
   return [
     // Captions name the load.
     ...(settings.workload === undefined || benchmark in publishedPictures
       ? []
-      : [`Load: ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
+      : [`The load was ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
     ...(hasOwnDuration ? [`Each measurement lasted ${settings.seconds} seconds${longer}.`] : []),
-    ...(settings.poolSeconds ? [`The pool's lasted ${settings.poolSeconds}.`] : []),
+    ...(settings.poolSeconds ? [`The pool was measured for ${settings.poolSeconds} seconds at a time.`] : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];

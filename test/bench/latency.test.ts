@@ -159,5 +159,5 @@ test("the curves label the rates that were not sustained", (t) => {
   const [curves] = latencyBenchmark.pictures(
     sampleRun("latency", { rows: [...rowsAt(100, 1, sustained), ...high, verdict] }),
   );
-  t.deepEqual(JSON.stringify(curves).match(/(?<="series":"overloaded","x":100,"y":)\d+/g), ["13771", "14705"]);
+  t.deepEqual(JSON.stringify(curves).match(/(?<="series":"hollow: overloaded","x":100,"y":)\d+/g), ["13771", "14705"]);
 });

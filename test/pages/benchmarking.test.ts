@@ -61,6 +61,11 @@ withMasks("one node by cores (needs taskset)", async (t) => {
   );
 });
 
+test.serial("latency across the example's regions", async (t) => {
+  const flags = "--quick --seconds 1 --warm-up 0 -n 1";
+  t.is((await seriesOf(t, section("Regions").join(""), flags, "regions", "leader in virginia")).length, 2);
+});
+
 test.serial("two runs of an application, drawn and compared", async (t) => {
   for (const name of ["before", "after"])
     t.is((await seriesOf(t, section("Your own workload").join(""), `${audited} -n 1`, name, "throughput")).length, 1);
