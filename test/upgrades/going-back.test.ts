@@ -134,12 +134,20 @@ testWith(
   },
 );
 
-testWith("f0ddd487", "going back to 0.6 needs no conversion, and no repeat pays twice", async (t) => {
+for (const [version, commit, rules] of [
+  ["0.6", "f0ddd487", 5],
+  ["0.7", "413c29b2", 6],
+] as const)
+  testWith(commit, `going back to ${version} needs no conversion, and no repeat pays twice`, (t) =>
+    goBack(t, commit, rules),
+  );
+
+async function goBack(t: ExecutionContext, commit: string, rules: number): Promise<void> {
   t.timeout(300_000);
-  const cluster = await makeCluster(1, 2, 1, 5);
+  const cluster = await makeCluster(1, 2, 1, rules);
   t.teardown(() => cluster.dispose());
   const { dir } = cluster.layout;
-  const oldEntry = unpackReleased("f0ddd487", join(dir, "released"));
+  const oldEntry = unpackReleased(commit, join(dir, "released"));
   const file = writeConfig(join(dir, "own"), join(dir, "client1/config.toml"));
   const { founding, pay, principal } = await bankOf(cluster);
   const indexes: number[] = [];
@@ -163,4 +171,4 @@ testWith("f0ddd487", "going back to 0.6 needs no conversion, and no repeat pays 
     await gateway.stop();
     t.is(await cluster.end(0, "SIGTERM"), 0);
   }
-});
+}

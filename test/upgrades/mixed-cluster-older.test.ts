@@ -1,0 +1,6 @@
+/** Earlier releases share a cluster with this version. */
+import { testMixed } from "./mixed-versions.ts";
+
+testMixed("0.4", "c63d8f04", 4);
+testMixed("0.5", "44803890", 5);
+testMixed("0.6", "f0ddd487", 5);

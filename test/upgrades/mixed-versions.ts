@@ -1,0 +1,62 @@
+/** Real processes of a released version and of this version in one cluster. The old program comes from the git history. */
+
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { ExecutionContext } from "ava";
+import { connect } from "../../client/index.ts";
+import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { testWith, unpackReleased } from "./released.ts";
+
+/** Declares the test. The cluster runs `rules`, which the release must know. */
+export function testMixed(version: string, commit: string, rules: number): void {
+  const title = `nodes and clients of ${version} and new ones commit, catch up and agree on the state, under leaders of both versions`;
+  testWith(commit, title, (t) => runMixed(t, commit, rules));
+}
+
+async function runMixed(t: ExecutionContext, released: string, rules: number): Promise<void> {
+  t.timeout(300_000);
+  const cluster = await makeCluster(4, 2, 0, rules);
+  t.teardown(() => cluster.dispose());
+  const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
+  const isOld = (node: number): boolean => node % 2 === 1;
+  const votes = rules < 5 ? {} : { JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
+  // In this layout, a node of 0.2 holds back its votes where it takes them for needless.
+  const start = (node: number) =>
+    cluster.start(
+      node,
+      { JUNO_THREADS_LAYOUT: "single", ...(!isOld(node) && votes) },
+      isOld(node) ? oldEntry : junoEntry,
+    );
+  for (const node of [0, 1, 2, 3]) start(node);
+  await using client = await connect(join(cluster.layout.dir, "client0/config.toml"));
+  const oldLibrary: typeof import("../../client/index.ts") = await import(
+    new URL("../client/index.ts", pathToFileURL(oldEntry)).href
+  );
+  await using oldClient = await oldLibrary.connect(join(cluster.layout.dir, "client1/config.toml"));
+
+  const leadersOld = new Set<boolean>();
+  let sent = 0;
+  const commitSome = async (): Promise<number> => {
+    const sending = [client, oldClient].map(async (sender) => {
+      const first = await sender.send(`CreateAccount a${sent++}`);
+      const rest = await sender.sendAll(Array.from({ length: 100 }, () => `CreateAccount a${sent++}`));
+      t.true([first, ...rest].every(({ ok }) => ok));
+    });
+    await Promise.all(sending);
+    const leader = await cluster.leader();
+    leadersOld.add(isOld(leader));
+    return leader;
+  };
+
+  let leader = await commitSome();
+  // Each quorum has nodes of both versions, and the office passes to the next node.
+  for (let round = 0; round < 8 && leadersOld.size < 2; round++) {
+    const stopped = leader;
+    await cluster.end(stopped, "SIGKILL");
+    leader = await commitSome();
+    start(stopped);
+    await cluster.agreement();
+  }
+  t.is(leadersOld.size, 2);
+  t.true((await cluster.agreement()).commitIndex >= sent);
+}
