@@ -17,23 +17,26 @@ const hasBegun: When = (_, stderr) => stderr.includes("all nodes and the client"
  * Runs that are too long to end by themselves, and when to press Ctrl-C. One verb stands for all that are stopped at the same place: the
  * start of an ordinary cluster.
  */
-const longRuns: readonly (readonly [line: string, when: When, where: string])[] = [
+const longRuns: readonly (readonly [line: string, when: When, where: string, obstacle?: string | undefined])[] = [
   ["first --nodes 1 --commands 1000000", hasNodes, "in a cluster"],
-  ...(namespacesObstacle() === undefined
-    ? [["hosts --quick --nodes 1", hasNodes, "in a cluster with a network of its own"] as const]
-    : []),
+  ["hosts --quick --nodes 1", hasNodes, "in a cluster with a network of its own", namespacesObstacle()],
   ["check --quick --runs 100", hasBegun, "at the engines"],
   ["cores --seconds 3600 --cores 1 --only pool", isMeasuring("cores-part"), "in a process of its own"],
   ["micro --engine sodium --sizes 1 --runs 100", hasBegun, "between two parts"],
   ["hopper --accounts 100000 --runs 100", hasBegun, "between two blocks"],
-  ...(findEtcd().ok ? [["peers --runs 100", isMeasuring("--initial-cluster"), "in a cluster of etcd"] as const] : []),
+  [
+    "peers --runs 100",
+    isMeasuring("--initial-cluster"),
+    "in a cluster of etcd",
+    findEtcd().ok ? undefined : "etcd is not installed",
+  ],
 ];
 const onLinux = process.platform === "linux" ? test.serial : test.serial.skip;
 
-for (const [line, when, where] of longRuns) {
+for (const [line, when, where, obstacle] of longRuns) {
   const [verb = "", ...flags] = line.split(" ");
-  onLinux(
-    `Ctrl-C ends juno bench ${verb} ${where}, and leaves no process, no folder, no file (needs Linux)`,
+  (obstacle === undefined ? onLinux : test.serial.skip)(
+    `Ctrl-C ends juno bench ${verb} ${where}, and leaves no process, no folder, no file (${obstacle ?? "needs Linux"})`,
     async (t) => {
       const folders = benchFolders(t);
       const out = verb === "check" ? [] : ["--out", folders.out];

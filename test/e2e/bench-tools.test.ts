@@ -1,17 +1,28 @@
 /** The verbs of `juno bench` that need other programs. */
 
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
 import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
 import { hasH2load } from "../../bench/peers/h2load.ts";
 import { findPostgres } from "../../bench/peers/postgres-cluster.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";
 
 const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
+const withPostgres = findPostgres().ok ? inEtcd : test.serial.skip;
+const withH2load = hasH2load() ? inEtcd : test.serial.skip;
+const metrics = ["rate", "latency p50", "CPU of all members", "CPU of the client"];
+let peersRun: Promise<RunFile> | undefined;
+
+/** One run measures all peers that are installed. */
+function peers(t: ExecutionContext): Promise<RunFile> {
+  peersRun ??= measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
+  return peersRun;
+}
 
 inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
-  const { rows, settings, notes, conditions } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
+  const { rows, settings, notes, conditions } = await peers(t);
   t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
   t.is(loads.size, 7);
@@ -26,23 +37,27 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);
-    for (const metric of ["rate", "latency p50", "CPU of all members", "CPU of the client"]) {
+    for (const metric of metrics) {
       const [juno, etcd] = [oneOf(own, metric, "Juno"), oneOf(own, metric, "etcd")];
       t.true(juno > 0 && etcd > 0, `${metric}, ${load}`);
       isNear(t, oneOf(own, "Juno / etcd", metric), juno / etcd);
-      if (findPostgres().ok)
-        isNear(t, oneOf(own, "Juno / PostgreSQL", metric), juno / oneOf(own, metric, "PostgreSQL"));
     }
   }
-  if (hasH2load()) {
-    const many = rows.filter(({ x }) => x === "std/money, 2 clients");
-    isNear(
-      t,
-      oneOf(many, "Juno / etcd by h2load"),
-      oneOf(many, "rate", "Juno") / oneOf(many, "rate", "etcd by h2load"),
-    );
-  }
   t.regex(notes.join("\n"), /etcd tolerates crash faults only, and checks no client's signature/);
+});
+
+withPostgres("peers: PostgreSQL (needs apt-get install etcd-server postgresql)", async (t) => {
+  const byLoad = Map.groupBy((await peers(t)).rows, ({ x }) => x);
+  t.is(byLoad.size, 7);
+  for (const own of byLoad.values())
+    for (const metric of metrics)
+      isNear(t, oneOf(own, "Juno / PostgreSQL", metric), oneOf(own, metric, "Juno") / oneOf(own, metric, "PostgreSQL"));
+});
+
+withH2load("peers: etcd by h2load (needs apt-get install etcd-server nghttp2-client)", async (t) => {
+  const { rows } = await peers(t);
+  const many = rows.filter(({ x }) => x === "std/money, 2 clients");
+  isNear(t, oneOf(many, "Juno / etcd by h2load"), oneOf(many, "rate", "Juno") / oneOf(many, "rate", "etcd by h2load"));
 });
 
 const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial.skip;
