@@ -8,9 +8,68 @@ if ! command -v npm >/dev/null; then
   echo "Juno needs Node.js 18 or newer with npm; install it (Debian: apt-get install nodejs npm) and run this again." >&2
   exit 1
 fi
+
+pinned=node_modules/node/bin/node
+# npm's scripts and npx also find Node.js through this link.
+link=node_modules/.bin/node
+fallback=node_modules/.fallback-node
+
+# True if this Node.js runs, and is as new as `engines` in package.json asks.
+is_supported() {
+  "$1" -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major * 1000 + minor >= 24004 ? 0 : 1)' 2>/dev/null
+}
+
+# Node.js 24 needs fewer system libraries than the pinned version.
+fetch_fallback() {
+  rm -rf "$fallback" && mkdir "$fallback" &&
+    echo '{ "dependencies": { "node": "24.24.0" }, "allowScripts": { "node": true } }' >"$fallback/package.json" &&
+    npm install --prefix "./$fallback" --no-audit --no-fund --loglevel=error >/dev/null
+}
+
+# Links the machine's own Node.js if it is new enough, and otherwise Node.js 24.
+link_other_node() {
+  mkdir -p node_modules/.bin && rm -f "$link" && hash -r
+  if is_supported node; then
+    ln -sf "$(node -p process.execPath)" "$link"
+  else
+    [ -e "$pinned" ] && fetch_fallback && is_supported "$fallback/$pinned" && ln -sf "../../$fallback/$pinned" "$link"
+  fi
+}
+
+choose_node() {
+  local error advice=""
+  if error=$("$pinned" --version 2>&1); then
+    [ "$link" -ef "$pinned" ] || ln -sf ../node/bin/node "$link"
+    return
+  fi
+  case "$error" in *libatomic.so*) advice=" To use it, install libatomic1 (Debian, Ubuntu) or libatomic (Fedora)." ;; esac
+  if is_supported "$link" || link_other_node; then
+    error=${error%%$'\n'*}
+    echo "Using Node.js $("$link" --version), since the pinned version cannot run here (${error##*bin/node: }).$advice" >&2
+    return
+  fi
+  echo "$error" >&2
+  if [ -e "$pinned" ]; then
+    echo "The pinned Node.js cannot run on this system.$advice Juno also runs on your system's own Node.js, from 24.4 on." >&2
+  else
+    echo "The pinned Node.js is not installed. npm downloads it in an install script; to allow that, set npm_config_ignore_scripts=false, delete node_modules, and run this again." >&2
+  fi
+  return 1
+}
+
+# Packages' scripts would run on the pinned Node.js before it is checked. Only the one that downloads Node.js is needed.
+install_packages() {
+  npm ci --ignore-scripts --no-audit --no-fund --loglevel=error &&
+    npm rebuild node --loglevel=error >/dev/null &&
+    choose_node &&
+    npm run --silent prepare
+}
+
 # Written by scripts/build-package.mjs, which npm runs at the end of every install.
 mark=node_modules/.juno-installed
-if ! cmp -s package-lock.json "$mark"; then
+if cmp -s package-lock.json "$mark"; then
+  choose_node || exit 1
+else
   echo "Installing packages (once) ..." >&2
   # npm ci begins by deleting node_modules: keep an installation that works until there is a new one.
   old=""
@@ -18,20 +77,16 @@ if ! cmp -s package-lock.json "$mark"; then
     old="node_modules.old-$$"
     mv node_modules "$old"
   fi
-  if ! npm ci --no-audit --no-fund --loglevel=error >&2; then
+  if ! install_packages >&2; then
     if [ -n "$old" ]; then
       rm -rf node_modules
       mv "$old" node_modules
     fi
-    echo "The packages could not be installed: the lines above say why. npm needs its registry, or a cache that has them all." >&2
+    echo "The packages could not be installed: the lines above say why." >&2
     exit 1
   fi
   [ -z "$old" ] || rm -rf "$old"
 fi
 export PATH="$PWD/node_modules/.bin:$PATH"
-if ! node -e 'process.exit(Number(process.versions.node.split(".")[0]) >= 24 ? 0 : 1)' 2>/dev/null; then
-  echo "node_modules has no Node.js 24 or newer: npm may be configured to skip install scripts. Try: npm rebuild node" >&2
-  exit 1
-fi
 # Compiled sources are kept: each process of a cluster then starts in half the processor time.
 export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE:-$PWD/node_modules/.cache/compiled}"

@@ -35,7 +35,7 @@ test("an install from a git URL has no script and no dead link, and a checkout s
   const env = { PATH: process.env.PATH, HOME: folder, npm_config_offline: "true", npm_config_audit: "false" };
   const run = (cwd: string, line: string) => execute("sh", ["-c", line], { cwd, env });
   await run(small, "git init && git add . && git -c user.name=test -c user.email=test@example.org commit -m all");
-  await run(user, `npm install "git+file://${small}"`);
+  await run(user, `npm install --allow-git=root "git+file://${small}"`);
   const installed = (file: string) => readFileSync(join(user, "node_modules/small", file), "utf8");
   t.is(installed("docs/page.md"), "[a](../dist/a.d.ts) b [c](../dist)");
   t.is(JSON.parse(installed("package.json")).scripts, undefined);

@@ -1,8 +1,8 @@
-/** scripts/install.sh with a stand-in for npm: an installation that works is never lost. */
+/** scripts/install.sh with a stand-in for npm: an installation that works is never lost, and Node.js is one that runs. */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 
@@ -43,4 +43,54 @@ test("a new installation takes the place of the old one", (t) => {
   t.is(run().status, 0);
   t.true(isThere("new"));
   t.false(isThere("working"));
+});
+
+const loaderError = "error while loading shared libraries: libatomic.so.1: cannot open shared object file";
+const lacksLibrary = `#!/bin/sh\necho "$0: ${loaderError}" >&2; exit 127`;
+const lacksLoader = "#!/no/such/loader";
+const working = `#!/bin/sh\nexec "${process.execPath}" "$@"`;
+const tooOld = "#!/bin/sh\nexit 1";
+
+/** An installed checkout, with these programs as its pinned Node.js, the machine's own, and the one that npm would download. */
+function withNodes(t: ExecutionContext, nodes: Record<"pinned" | "own" | "downloaded", string>) {
+  const { folder, run } = checkout(t, "");
+  const write = (file: string, text: string) => {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), `${text}\n`, { mode: 0o755 });
+  };
+  copyFileSync(join(folder, "package-lock.json"), join(folder, "node_modules/.juno-installed"));
+  write("node_modules/node/bin/node", nodes.pinned);
+  write("bin/node", nodes.own);
+  write("download/node/bin/node", nodes.downloaded);
+  write("bin/npm", '#!/bin/sh\nmv download "$3/node_modules"');
+  const link = join(folder, "node_modules/.bin/node");
+  symlinkSync("../node/bin/node", link);
+  return { run, write, version: () => spawnSync(link, ["--version"], { encoding: "utf8" }).stdout.trim() };
+}
+
+for (const [name, own, downloaded] of [
+  ["the machine's Node.js", working, lacksLoader],
+  ["a downloaded Node.js", tooOld, working],
+] as const) {
+  test(`${name} runs Juno until libatomic is installed, and one line says so`, (t) => {
+    const { run, write, version } = withNodes(t, { pinned: lacksLibrary, own, downloaded });
+    for (const { status, stderr } of [run(), run()]) {
+      t.is(status, 0);
+      t.regex(
+        stderr,
+        new RegExp(`^Using Node.js ${process.version}, .*\\(${loaderError}\\).* install libatomic1 .*\n$`),
+      );
+    }
+    t.is(version(), process.version);
+    write("node_modules/node/bin/node", "#!/bin/sh\necho pinned");
+    t.like(run(), { status: 0, stderr: "" });
+    t.is(version(), "pinned");
+  });
+}
+
+test("where no Node.js runs, the script shows the system's error, and guesses no cause", (t) => {
+  const { status, stderr } = withNodes(t, { pinned: lacksLoader, own: tooOld, downloaded: lacksLoader }).run();
+  t.is(status, 1);
+  t.regex(stderr, /bin\/node: .*\nThe pinned Node.js cannot run on this system/);
+  t.notRegex(stderr, /libatomic|registry|rebuild/);
 });

@@ -21,7 +21,7 @@ const exceptions = {
   "README.md: # Juno": "a list of commands that take minutes; test/e2e runs their verbs in small sizes",
   "docs/clients/deals.md: Two gateways":
     "the test uses the cluster that the same `juno up` has started for another page",
-  "docs/getting-started.md: Install": "the path is a placeholder; install.test.ts installs from a git URL",
+  "docs/getting-started.md: Install": "the paths are placeholders; npm-versions.test.ts fills them in",
   "docs/operating/deals.md: In Kubernetes": "needs a Kubernetes cluster",
 };
 

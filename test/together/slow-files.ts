@@ -104,4 +104,9 @@ export const withTools: readonly string[] = [
 export const inBoth: readonly string[] = ["liars/liars", "sim/schedules"];
 
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
-export const repeats: readonly string[] = ["hopper/run/flags", "pages/benchmarking", "upgrades/*-older"];
+export const repeats: readonly string[] = [
+  "hopper/run/flags",
+  "package/npm-versions",
+  "pages/benchmarking",
+  "upgrades/*-older",
+];

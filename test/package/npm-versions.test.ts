@@ -1,0 +1,57 @@
+/**
+ * Getting started's two installations with each current npm, in folders with a space. They install the last commit, not uncommitted
+ * changes, and need git and npm's registry.
+ */
+import { execFile } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { promisify } from "node:util";
+import test from "ava";
+import { shellWord } from "../../config/juno-command.ts";
+
+const commands = readFileSync("docs/getting-started.md", "utf8").match(/(?<=^ {4})npm install .*/gm) ?? [];
+const root = mkdtempSync(join(tmpdir(), "juno-npm-"));
+test.after.always(() => rmSync(root, { recursive: true, force: true }));
+
+function project(name: string): string {
+  const folder = join(root, name);
+  mkdirSync(folder);
+  writeFileSync(join(folder, "package.json"), "{}");
+  return folder;
+}
+
+for (const major of [11, 12]) {
+  const tools = join(root, `npm${major}`);
+  const PATH = [join(tools, "node_modules/.bin"), dirname(process.execPath), process.env.PATH].join(delimiter);
+  const env = { ...process.env, PATH, NODE_OPTIONS: "", npm_config_audit: "false" };
+  const run = async (cwd: string, line: string): Promise<string> => {
+    const { stdout, stderr } = await promisify(execFile)("sh", ["-c", line], { cwd, env });
+    return stdout + stderr;
+  };
+
+  test.serial(`npm ${major} installs and packs a fresh clone`, async (t) => {
+    t.timeout(600_000);
+    await run(project(`npm${major}`), `npm install npm@${major}`);
+    t.regex(await run(tools, "npm --version"), new RegExp(`^${major}\\.`));
+    await run(tools, `git clone --quiet ${shellWord(resolve("."))} juno`);
+    t.notRegex(await run(tools, "juno/scripts/juno.sh --version"), /No such file/);
+    t.regex(await run(join(tools, "juno"), "npm pack --pack-destination .."), /^juno-bft-.*\.tgz$/m);
+  });
+
+  for (const source of ["tgz", "git"]) {
+    test.serial(`npm ${major} installs Juno from ${source}, and its hints can be pasted`, async (t) => {
+      t.timeout(600_000);
+      const folder = project(`${source} ${major}`);
+      const command = commands.find((line) => line.includes(source)) ?? t.fail(`the page has no command for ${source}`);
+      await run(folder, command.replace("/path/to", shellWord(tools)));
+      t.is(JSON.parse(readFileSync(join(folder, "node_modules/juno-bft/package.json"), "utf8")).scripts, undefined);
+
+      const created = await run(folder, "npx juno init -n 1 --base-port 0 --dir 'my data'");
+      const [up] = /npx juno up --dir '.*'/.exec(created) ?? t.fail(created);
+      t.teardown(() => run(folder, "npx juno down --dir 'my data'"));
+      await run(folder, `${up} --detach --no-gateway`);
+      t.regex(await run(folder, "npx juno send --dir 'my data' --timeout 60 'CreateAccount a'"), /Created Account/);
+    });
+  }
+}
