@@ -5,8 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { matchesGlob } from "node:path";
-import { matching, type Selection, selectFiles } from "./selection.ts";
-import { areas } from "./slow-files.ts";
+import { type Selection, selectFiles } from "./selection.ts";
 
 const root = new URL("../..", import.meta.url);
 
@@ -27,7 +26,7 @@ const needsOwnProcess =
 /** The selected files that share a process, each with its group. */
 function groupsByFile(selection: Selection): Map<string, string> {
   const isQuick = selection.tier === "quick" || selection.tier === "engine";
-  const together = new Set(matching(Object.values(areas).flatMap((area) => area.together)));
+  const together = new Set(selectFiles({ tier: "shorter" }));
   const byFile = new Map<string, string>();
   for (const file of selectFiles(selection).filter((file) => isQuick || together.has(file))) {
     const [group] = Object.entries(groups).find(([, glob]) => matchesGlob(file, glob)) ?? [];

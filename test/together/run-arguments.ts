@@ -5,7 +5,7 @@ import { areas } from "./slow-files.ts";
 
 const areaNames = Object.keys(areas);
 
-export const usage: string = `Usage: ./scripts/test.sh [--engine | --slow [AREA ...] | --tools | --repeats] [--part K/N]
+export const usage: string = `Usage: ./scripts/test.sh [--engine | --slow [AREA ...] | --tools | --shorter | --repeats] [--part K/N]
                          [--bare] [--other-machine] [--times] [FILE.test.ts ...]
 
 Without flags: the quick tests, which need only Node.js and npm. With files: only their tests.
@@ -15,6 +15,7 @@ npm test takes the same arguments. For ava's own flags, such as --match, run npx
   --slow            the slow tests
   --slow AREA ...   only those of some areas: ${areaNames.join(", ")}
   --tools           only those slow tests that use optional programs, such as Chromium
+  --shorter         only those slow tests that take seconds, and need no optional programs
   --repeats         the tests that repeat others under other conditions, which are in neither tier
   --part K/N        only the Kth of N parts, such as 2/4
   --bare            hides the optional programs, as on a fresh machine
@@ -33,6 +34,7 @@ const options = {
   engine: toggle,
   slow: toggle,
   tools: toggle,
+  shorter: toggle,
   repeats: toggle,
   part: { type: "string" },
   bare: toggle,
@@ -44,7 +46,7 @@ const options = {
 /** Throws an error that says which argument is wrong. */
 export function parseRunArguments(args: readonly string[]): RunArguments {
   const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
-  const tier = (["tools", "slow", "engine", "repeats"] as const).find((name) => values[name]) ?? "quick";
+  const tier = (["tools", "shorter", "slow", "engine", "repeats"] as const).find((name) => values[name]) ?? "quick";
   const { files = [], names = [] } = Object.groupBy(positionals, (word) =>
     /[/.*]|^test$/.test(word) ? "files" : "names",
   );

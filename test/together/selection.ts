@@ -2,8 +2,8 @@
 import { globSync } from "node:fs";
 import { areas, inBoth, repeats, withTools } from "./slow-files.ts";
 
-/** "engine" is the quick tier in `engineFolders`. "tools" has the slow files that use optional programs. */
-export type Tier = "quick" | "engine" | "slow" | "tools" | "repeats";
+/** The usage in run-arguments.ts describes each of these. */
+export type Tier = "quick" | "engine" | "slow" | "tools" | "shorter" | "repeats";
 
 export type Selection = {
   readonly tier: Tier;
@@ -48,6 +48,7 @@ function areasByFile(): Map<string, string> {
 
 function filesOfTier({ tier, areas: names = Object.keys(areas) }: Selection): string[] {
   if (tier === "tools") return matching(withTools);
+  if (tier === "shorter") return matching(Object.values(areas).flatMap((area) => area.together));
   if (tier === "repeats") return matching(repeats);
   const slow = areasByFile();
   if (tier === "slow") return [...slow].filter(([, area]) => names.includes(area)).map(([file]) => file);

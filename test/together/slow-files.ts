@@ -1,9 +1,9 @@
 /**
- * The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. They take five seconds or more, or use an
+ * The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. They take several seconds or more, or use an
  * optional program. All files that are not named here are in the quick tier.
  */
 
-/** Each file in `alone` gets its own process. Files in `together` are shorter, and share one where groups.ts allows it. */
+/** Each file in `alone` gets its own process. Files in `together` take seconds, need no tools, and share one where groups.ts allows it. */
 type Area = { readonly alone: readonly string[]; readonly together: readonly string[] };
 
 /** A file belongs to the first area that names it. */
@@ -17,7 +17,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "mutants/*",
       "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,schedules,simulator,worst-leader}",
     ],
-    together: [],
+    together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,silent-nodes}"],
   },
   language: {
     alone: [
@@ -32,7 +32,16 @@ export const areas: Readonly<Record<string, Area>> = {
       "pages/help/{contracts,hopper}",
       "state-machine/total/{bounds,log-alone,prices}",
     ],
-    together: [],
+    together: [
+      "cluster/application",
+      "hopper/check/speed",
+      "hopper/run/{freeze,generated-code,generated-programs,hostile,laws,rows}",
+      "hopper/std/payments",
+      "hopper/values/bounds",
+      "state-machine/{consortium,contracts,large-state,many-modules}",
+      "state-machine/demo/ledger-laws",
+      "state-machine/total/outcomes",
+    ],
   },
   gateway: {
     alone: [
@@ -46,11 +55,16 @@ export const areas: Readonly<Record<string, Area>> = {
       "kept-history/{gaps,generated,recovery}",
       "pages/clients",
     ],
-    together: [],
+    together: [
+      "books/{meanings,sheets}",
+      "deals/{host-limits,parts}",
+      "gateway/{commands,damaged-results,large-tables,oidc,shared-signer}",
+      "sdk/ledger",
+    ],
   },
   bench: {
     alone: ["bench/{peers,shaped}", "e2e/bench-*", "pages/help/bench"],
-    together: [],
+    together: ["bench/{cores,parts,pictures}"],
   },
   operations: {
     alone: [
@@ -62,7 +76,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "pages/help/*",
       "pages/operating-*",
     ],
-    together: [],
+    together: ["cli/repl", "cluster/ops/launch/launcher"],
   },
   nodes: {
     alone: [
@@ -73,11 +87,21 @@ export const areas: Readonly<Record<string, Area>> = {
       "pools/{simd,wasm-build}",
       "transport/{nngcat,tls}",
     ],
-    together: [],
+    together: [
+      "chaos/linearizability/check-linearizable",
+      "client/{one-node,signing-threads}",
+      "cluster/replica/open-state",
+      "cluster/threads/clients-link",
+      "fuzz/listeners",
+      "ledger/{audit,prune}",
+      "ledger/faults/crash-images",
+      "pools/verifier",
+      "wire/tampering",
+    ],
   },
   releases: {
     alone: ["package/*", "upgrades/*"],
-    together: [],
+    together: ["together/watch-run"],
   },
 };
 
@@ -101,7 +125,7 @@ export const withTools: readonly string[] = [
 ];
 
 /** The quick tier runs these too, with fewer cases. */
-export const inBoth: readonly string[] = ["liars/liars", "sim/schedules"];
+export const inBoth: readonly string[] = ["liars/liars"];
 
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
 export const repeats: readonly string[] = [
