@@ -6,7 +6,7 @@ import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
 import { type CoresFlags, coresBenchmark } from "./cores.ts";
-import { floodBenchmark } from "./flood.ts";
+import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, publishedParts } from "./harness/flags.ts";
 import { floodSeconds } from "./harness/measure-flood.ts";
@@ -27,6 +27,9 @@ export type AllFlags = CommonFlags & { readonly against?: string; readonly only?
 const seconds = 3;
 /** The fewest whose median ignores one disturbed run. */
 const runs = 3;
+
+/** `recovery` covers a leader that only stops. */
+const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
 
 /** The pool starts new processes for each slice, so measuring it as long as the nodes would take four minutes more. */
 const coresWithShortPool: Benchmark<CoresFlags> = {
@@ -118,6 +121,7 @@ function partsOf(
       { seconds: floodSeconds, runs },
     ),
     recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs }),
+    faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),
     history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),

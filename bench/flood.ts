@@ -1,7 +1,9 @@
 /** `juno bench flood`: batch sizes, queues and memory of the nodes during a flood. */
 
 import type { NodeStatus } from "../cluster/status/node-status.ts";
-import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
+import { floodUnderFaults } from "./faults/flood-under-faults.ts";
+import { hasShares, sharePicture, shareTable } from "./faults/share-report.ts";
+import type { ExtentFlags, Fault, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
 import type { Answered } from "./harness/generator.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
@@ -23,6 +25,7 @@ import {
   samplePoints,
   singlePanel,
 } from "./report/charts.ts";
+import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric, type Row } from "./report/series.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
@@ -30,17 +33,24 @@ import { sweepCurve } from "./report/sweep-curve.ts";
 export type FloodFlags = CommonFlags &
   WorkloadFlags &
   SweepFlags &
-  ExtentFlags & { readonly batched: boolean; readonly every: number };
+  ExtentFlags & { readonly batched: boolean; readonly every: number; readonly fault?: readonly Fault[] };
+
+const headlineMetrics =
+  /^(throughput|latency p99|latency p50 of|share of queries|CPU of all|batch size|greatest memory)/;
 
 export const floodBenchmark: Benchmark<FloodFlags> = {
   name: "flood",
-  headline: /^(throughput|latency p99|latency p50 of|share of queries|CPU of all|batch size|greatest memory)/,
+  headline: (summary) => (hasShares(summary) ? shareTable(summary) : figureLines(summary, headlineMetrics)),
   nodes: "swept",
   measure,
   pictures,
 };
 
+/** `juno bench all` saves its flood with faults under this name, next to the one without. */
+export const faultsBenchmark: Benchmark<FloodFlags> = { ...floodBenchmark, name: "faults" };
+
 async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
+  if (flags.fault !== undefined) return floodUnderFaults(flags, flags.fault, session);
   const { every, runs = flags.quick ? 1 : 3 } = flags;
   const batched = flags.batched || flags.batch !== undefined;
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
@@ -158,6 +168,7 @@ function counter(status: NodeStatus, actor: string, name: string): number {
 
 function pictures(file: RunFile): Picture[] {
   const { setup, settings, summary } = file;
+  if (hasShares(summary)) return [sharePicture(file)];
   if (summary.every(({ series }) => series === "")) return overTime(file);
   const titles = {
     "batch size, mean": "Mean batch size of the leader",

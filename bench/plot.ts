@@ -10,7 +10,7 @@ import { clusterReport } from "./cluster.ts";
 import { readRun, runFilesAt } from "./compare.ts";
 import { coresBenchmark } from "./cores.ts";
 import { firstBenchmark } from "./first.ts";
-import { floodBenchmark } from "./flood.ts";
+import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
 import { type Benchmark, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
@@ -48,6 +48,7 @@ const reports: readonly Report[] = [
   clusterReport,
   againstBenchmark,
   coresBenchmark,
+  faultsBenchmark,
   firstBenchmark,
   floodBenchmark,
   gasBenchmark,

@@ -1,15 +1,26 @@
-/** `juno bench recovery`: latency while the leader is killed, frozen or slowed under steady load, and the time without commits. */
+/** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
+import { type FaultKind, type Moment, momentMetrics, settleMsMax, victimMetric } from "./faults/fault.ts";
+import { faultKinds } from "./faults/fault-kinds.ts";
+import {
+  type BegunFault,
+  type EndedFault,
+  type Figure,
+  requireTolerance,
+  requireWholeLog,
+  startFaultyCluster,
+} from "./faults/faulty-cluster.ts";
+import { timeText } from "./faults/story-words.ts";
+import type { BenchCluster } from "./harness/bench-cluster.ts";
 import { startSecondsOf, warmUpSecondsOf } from "./harness/durations.ts";
 import { type Fault, faultNames } from "./harness/flags.ts";
-import { machineAt, watchOtherPrograms } from "./harness/machine.ts";
-import { type Answer, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
+import { watchOtherPrograms } from "./harness/machine.ts";
+import { type Answer, longestWaitMs, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { inTurns } from "./harness/take-turns.ts";
 import { type WarmUp, warmUp } from "./harness/warm-up.ts";
-import { at, demoOf } from "./harness/workloads.ts";
+import { demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row, Spread, Summary } from "./report/series.ts";
@@ -28,23 +39,25 @@ const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
 const quick = { runs: 1, secondsBefore: 1, secondsAfter: 3 };
 const binMs = 50;
 const drainSeconds = 20;
-/** Followers need longer to notice a leader that still commits. */
-const secondsAfterSlowing = 12;
-/** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
-const slowCycle = { pausedMs: 270, runningMs: 30 };
-/** A status costs the follower little, and a replacement takes seconds. */
-const askFollowerMs = 100;
-const replacedMetric = "time until the leader was replaced";
+/** Followers need longer to notice a leader that still commits, and noise needs time to show its effect. */
+const secondsAfterGradual = 12;
+/** The picture shows at least so much of the time after the cluster has reacted. */
+const afterSettlingMs = 1000;
+/** In these faults, the leader only stops. They get no audit, so they also run with a pruned log. */
+const stoppingFaults: readonly Fault[] = ["kill", "freeze", "slow"];
+const waitMetric = "longest wait of a command";
+const victimSeries = "censored client";
 const warmUpFloods = [{ batched: false, open: 256 }];
 const shortWarmUp = { count: 500 };
 
 const limitText = "Limited by the time that followers need to notice the fault and elect a leader.";
 
-const faultTitles: Readonly<Record<Fault, string>> = {
-  kill: "The leader is killed",
-  freeze: "The leader freezes",
-  slow: "The leader runs for only a tenth of the time",
-};
+const momentLabels: readonly (readonly [Moment, string])[] = [
+  ["noticed", "noticed"],
+  ["replaced", "replaced"],
+  ["restarted", "started again"],
+  ["caughtUp", "caught up"],
+];
 
 export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
 
@@ -61,16 +74,16 @@ export type Recovery = {
 
 async function measure(flags: RecoveryFlags, session: Session): Promise<Measured> {
   const { nodes, rate } = flags;
-  if (nodes < 4) {
-    throw new Error("a cluster of fewer than 4 nodes cannot continue without its leader; use --nodes 4 or more");
-  }
+  requireTolerance(nodes);
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;
   const { fault: faults = ["kill"] } = flags;
+  if (faults.some(isAudited)) requireWholeLog(session);
+  const hasGradual = faults.some((fault) => faultKinds[fault].isGradual);
   const isKillOnly = faults.join() === "kill";
   const times = {
     secondsBefore: base.secondsBefore,
-    secondsAfter: faults.includes("slow") && !flags.quick ? secondsAfterSlowing : base.secondsAfter,
+    secondsAfter: hasGradual && !flags.quick ? secondsAfterGradual : base.secondsAfter,
   };
   const usual = flags.quick ? shortWarmUp : "steady";
   const extent = flags.warmUp === undefined ? usual : { seconds: flags.warmUp };
@@ -94,32 +107,58 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const notes: string[] = [];
   const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
   await inTurns(variants, runs, session, async ({ name, fault }, run) => {
-    const { loop, killedMs, replacedMs } = await endLeader(
-      { ...flags, ...times, name, extent, by: fault === "kill" ? "SIGKILL" : fault },
-      session,
-    );
-    const recovery = recoveryOf(loop.answers, killedMs);
-    if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0)
-      throw new Error(`run ${run}: ${errorOf(loop)}`);
-    for (const bin of [...binRows(loop, killedMs, run), ...latencyRows(loop.answers, killedMs, run)])
+    const plan: FaultPlan = { ...flags, ...times, name, extent, kind: faultKinds[fault], hasAudit: isAudited(fault) };
+    const { loop, faultMs, ended } = await loadWithFault(plan, session);
+    const recovery = recoveryOf(loop.answers, faultMs);
+    if (recovery === undefined) throw new Error(`run ${run}: no command was due after the fault; use a higher --rate`);
+    for (const bin of [
+      ...binRows(loop, faultMs, run),
+      ...latencyRows(loop.answers, faultMs, run),
+      ...victimRows(ended, run),
+    ])
       samples.push({ ...bin, series: labelled(name, bin.series) });
-    const row = (metric: string, unit: string, value: number) =>
+    const isOfLeader = plan.kind.culprit === "leader";
+    const own = isOfLeader
+      ? gapFigures(recovery, isKillOnly ? "kill" : "fault")
+      : [rateFigure(loop, faultMs, times.secondsAfter)];
+    const figures: Figure[] = [...own, [waitMetric, "ms", recovery.longestMs], ...ended.figures];
+    for (const [metric, unit, value] of figures)
       rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
-    const event = isKillOnly ? "kill" : "fault";
-    row(`gap from the ${event} to the next commit`, "ms", recovery.gapMs);
-    row("longest silence", "ms", recovery.silenceMs);
-    row(`commands caught by the ${event}`, "commands", recovery.caught);
-    row("longest wait of a command", "ms", recovery.longestMs);
-    if (replacedMs !== undefined) row(replacedMetric, "ms", replacedMs);
-    else if (fault === "slow")
+    if (fault === "slow" && ended.moments.replaced === undefined)
       notes.push(`in run ${run}, the slow leader was not replaced while the load lasted, so the run has no such time.`);
-    session.say(`${labelled(`run ${run} of ${runs}`, name)}: gap ${Math.round(recovery.gapMs)} ms`);
+    const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
+    const result = isAudited(fault) ? `longest wait ${timeText(longestMs)}` : `gap ${Math.round(recovery.gapMs)} ms`;
+    session.say(`${labelled(`run ${run} of ${runs}`, name)}: ${result}`);
   });
   return { settings, rows, samples, errors: [], notes };
 }
 
-type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
-  readonly by: "SIGKILL" | "SIGTERM" | "freeze" | "slow";
+function isAudited(fault: Fault): boolean {
+  return !stoppingFaults.includes(fault);
+}
+
+function gapFigures({ gapMs, silenceMs, caught }: Recovery, event: string): Figure[] {
+  return [
+    [`gap from the ${event} to the next commit`, "ms", gapMs],
+    ["longest silence", "ms", silenceMs],
+    [`commands caught by the ${event}`, "commands", caught],
+  ];
+}
+
+function rateFigure({ answers }: OpenLoop, faultMs: number, seconds: number): Figure {
+  const during = answers.filter(({ answeredMs }) => answeredMs > faultMs && answeredMs <= faultMs + 1000 * seconds);
+  return ["honest rate during the fault", "commands/s", during.length / seconds];
+}
+
+function victimRows({ victim, beganAt }: EndedFault, run: number): Row[] {
+  if (victim === undefined) return [];
+  const rows = latencyRows(victim.answers, beganAt - victim.startedAt, run);
+  return rows.map((row) => ({ ...row, series: labelled(row.series, victimSeries) }));
+}
+
+type FaultPlan = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
+  readonly kind: FaultKind;
+  readonly hasAudit?: boolean;
   readonly secondsBefore: number;
   readonly secondsAfter: number;
   readonly name?: string;
@@ -127,55 +166,52 @@ type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
   readonly extent?: WarmUp;
 };
 
-type Ended = {
-  readonly loop: OpenLoop;
-  /** From the start of the loop. */
-  readonly killedMs: number;
-  /** From the fault until a slow leader was replaced, if it was. The gap does not show that, since a slow leader still commits. */
-  readonly replacedMs: number | undefined;
-};
+/** `faultMs` counts from the start of the loop. */
+type Loaded = { readonly loop: OpenLoop; readonly faultMs: number; readonly ended: EndedFault };
 
-/** Starts a cluster, and ends or stalls its leader under a steady load. */
-export async function endLeader(end: LeaderEnd, session: Session): Promise<Ended> {
-  const { nodes, rate, threads, secondsBefore, secondsAfter, by, name = "", extent = shortWarmUp } = end;
-  await using cluster = await startLoadedCluster({ nodes, threads, name }, demoOf(1), session);
+/** Starts a cluster, and begins a fault under a steady load. */
+export async function loadWithFault(plan: FaultPlan, session: Session): Promise<Loaded> {
+  const { nodes, rate, threads, secondsBefore, secondsAfter, kind, name = "", extent = shortWarmUp } = plan;
+  const use = { workload: demoOf(1), ...(threads && { threads }) };
+  await using faulty = await startFaultyCluster(kind, { label: name, nodes, set: session.set }, use, session);
+  const { cluster } = faulty;
   const { driver, signal } = cluster;
+  if (driver === undefined) throw new Error("assert: the clients run on this thread");
   const record = session.journal.clusters.at(-1);
   await warmUp(cluster, { name, floods: warmUpFloods, extent }, session);
-  using faults = new DisposableStack();
-  let replacedAt: Promise<number | undefined> | undefined;
-  const loadEnd = new AbortController();
-  faults.defer(() => loadEnd.abort());
-  const inject = async (): Promise<number> => {
-    // After the fault, the leader's processor time cannot be read.
-    const otherPrograms = await otherProgramsDuring(cluster, secondsBefore);
-    if (record !== undefined) record.otherPrograms = otherPrograms;
-    const leader = await cluster.leader();
-    if (by === "SIGKILL" || by === "SIGTERM") return cluster.kill(leader, by);
-    signal.throwIfAborted();
-    faults.use(stall(cluster, leader, by));
-    if (by === "slow") replacedAt = untilReplaced(cluster, leader, loadEnd.signal);
-    return performance.now();
-  };
+  const { begin, audit } = await faulty.prepareRun();
   // Finding the leader can take seconds on a busy machine. The load lasts `secondsAfter` from the actual fault.
-  let faultAt: number | undefined;
-  const lastsUntil = (): number => (faultAt ?? performance.now()) + secondsAfter * 1000;
-  const injectOrFail = async (): Promise<number> => {
+  let loadEnd = (): number => performance.now() + secondsAfter * 1000;
+  const inject = async (): Promise<BegunFault> => {
     try {
-      faultAt = await inject();
-      return faultAt;
-    } finally {
+      // After the fault, the leader's processor time cannot be read.
+      const otherPrograms = await otherProgramsDuring(cluster, secondsBefore);
+      if (record !== undefined) record.otherPrograms = otherPrograms;
+      const begun = await begin();
+      const plannedEnd = begun.at + secondsAfter * 1000;
+      loadEnd = () =>
+        begun.isSettled() ? plannedEnd : Math.min(performance.now() + afterSettlingMs, plannedEnd + settleMsMax);
+      return begun;
+    } catch (error) {
       // After a failure, the loop must end too.
-      faultAt ??= 0;
+      loadEnd = () => 0;
+      throw error;
     }
   };
-  const [killedAt, loop] = await Promise.all([
-    injectOrFail(),
-    runOpenLoop(driver, { rate, seconds: secondsBefore + secondsAfter, lastsUntil, drainSeconds, signal }),
+  const [fault, loop] = await Promise.all([
+    inject(),
+    runOpenLoop(driver, {
+      rate,
+      seconds: secondsBefore + secondsAfter,
+      lastsUntil: () => loadEnd(),
+      drainSeconds,
+      signal,
+    }),
   ]);
-  loadEnd.abort();
-  const replaced = await replacedAt;
-  return { loop, killedMs: killedAt - loop.startedAt, replacedMs: replaced && replaced - killedAt };
+  if (loop.answers.length < loop.sent) throw new Error(errorOf(loop));
+  const ended = await fault.end();
+  if (plan.hasAudit) await audit(loop.sent, ended);
+  return { loop, faultMs: ended.beganAt - loop.startedAt, ended };
 }
 
 async function otherProgramsDuring({ cpuMs, signal }: BenchCluster, seconds: number): Promise<number> {
@@ -183,42 +219,6 @@ async function otherProgramsDuring({ cpuMs, signal }: BenchCluster, seconds: num
   const otherProgramsSince = watchOtherPrograms();
   await sleep(seconds * 1000, undefined, { signal });
   return otherProgramsSince((await cpuMs()) - nodesBeforeMs);
-}
-
-/** The time at which a follower first names another leader, on the clock of `performance.now`; undefined if the signal aborts before. */
-async function untilReplaced({ layout }: BenchCluster, old: number, signal: AbortSignal): Promise<number | undefined> {
-  const { status } = machineAt(layout.dir, signal);
-  const follower = at(layout.nodes, (old + 1) % layout.nodes.length).name;
-  while (!signal.aborted) {
-    const leader = (await status(follower).catch(() => undefined))?.leader ?? old;
-    if (leader !== old) return performance.now();
-    await sleep(askFollowerMs);
-  }
-  return undefined;
-}
-
-/** Suspends a node, entirely or for most of the time, until the result is disposed. */
-function stall({ pids, signal }: BenchCluster, node: number, fault: "freeze" | "slow"): Disposable {
-  let timer: NodeJS.Timeout | undefined;
-  const send = (name: "SIGSTOP" | "SIGCONT"): void => {
-    // After an abort, the process may be gone.
-    if (!signal.aborted) process.kill(at(pids, node), name);
-  };
-  const pause = (): void => {
-    send("SIGSTOP");
-    if (fault === "slow") timer = setTimeout(resume, slowCycle.pausedMs);
-  };
-  const resume = (): void => {
-    send("SIGCONT");
-    timer = setTimeout(pause, slowCycle.runningMs);
-  };
-  pause();
-  return {
-    [Symbol.dispose]: () => {
-      clearTimeout(timer);
-      send("SIGCONT");
-    },
-  };
 }
 
 /** Undefined if no command that was due after the kill was answered. */
@@ -235,7 +235,7 @@ export function recoveryOf(answers: readonly Answer[], killedMs: number): Recove
     gapMs: least(next) - killedMs,
     silenceMs,
     caught: afterKill.filter(({ dueMs }) => dueMs <= killedMs).length,
-    longestMs: -least(afterKill.map(({ dueMs, answeredMs }) => dueMs - answeredMs)),
+    longestMs: longestWaitMs({ answers: afterKill }),
   };
 }
 
@@ -274,7 +274,7 @@ export function latencyRows(answers: readonly Answer[], faultMs: number, run: nu
     run,
     metric: "latency",
     unit: "ms",
-    value: -least(due.map(({ dueMs, answeredMs }) => dueMs - answeredMs)),
+    value: longestWaitMs({ answers: due }),
   }));
 }
 
@@ -289,13 +289,21 @@ function pictures(file: RunFile): Picture[] {
   if (latencies.length === 0) return throughputPictures(file);
   // The mark spans all values, which gives all panels the same scale.
   const { min, max } = spreadOf(latencies.map(({ value }) => value));
-  const mark = [min, max].map((y) => ({ series: "fault", x: 0, y }));
-  const panels = ofMetric(summary, "longest wait of a command").map(({ series, median }): Panel => {
+  const hasMoments = momentLabels.some(([moment]) => ofMetric(summary, momentMetrics[moment]).length > 0);
+  // The labels of moments stand above all curves.
+  const span = { min, max: hasMoments ? max * (max / min) ** 0.35 : max };
+  const mark = [span.min, span.max].map((y) => ({ series: "fault", x: 0, y }));
+  const waits = ofMetric(summary, waitMetric);
+  const faultOf = (series: string): Fault => faultNames.find((name) => name === series) ?? "kill";
+  const runs = Number(settings.runs);
+  const panels = waits.map(({ series, median }): Panel => {
     const rows = latencies.filter((row) => row.series.startsWith(series));
-    const fault = faultNames.find((name) => name === series) ?? "kill";
-    const replaced = ofMetric(summary, replacedMetric).find((figure) => figure.series === series);
+    const own = summary.filter((figure) => figure.series === series);
+    const longestMs = Math.max(median, ofMetric(own, victimMetric)[0]?.median ?? 0);
+    const lineOf = (row: Row): string =>
+      labelled(`run ${row.run}`, row.series.endsWith(victimSeries) ? victimSeries : "");
     return {
-      title: `${faultTitles[fault]}: longest wait ${Math.round(median).toLocaleString("en")} ms, as the median of the runs`,
+      title: `${faultKinds[faultOf(series)].title}: longest wait ${Math.round(longestMs).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
       width: 760,
       height: 150,
       x: { title: "when the command was due, in seconds from the fault (dashed)" },
@@ -304,34 +312,35 @@ function pictures(file: RunFile): Picture[] {
         {
           kind: "line",
           dots: false,
-          points: rows.map(({ run, x, value }) => ({ series: `run ${run}`, x: Number(x) / 1000, y: value })),
+          points: rows.map((row) => ({ series: lineOf(row), x: Number(row.x) / 1000, y: row.value })),
         },
         { kind: "guide", points: mark },
-        ...(replaced === undefined ? [] : replacementMarks(replaced, Number(settings.runs), { min, max })),
+        ...momentMarks(own, runs, span),
       ],
     };
   });
   const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes; the slowest command of every ${settings.binMs} ms`;
-  return [
-    picture(
-      "recovery",
-      setup,
-      { question: "How long do commands wait when the leader fails?", load, limit: limitText },
-      panels,
-      1,
-    ),
-  ];
+  const faults = waits.map(({ series }) => faultOf(series));
+  const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
+  const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";
+  return [picture("recovery", setup, { question, load, limit }, panels, 1)];
 }
 
-/** A dashed line over the span of all latencies, at the median of the runs in which the leader was replaced. */
-function replacementMarks(replaced: Summary, runs: number, span: Omit<Spread, "median">): Panel["marks"] {
-  const x = replaced.median / 1000;
-  const where = replaced.runs < runs ? `, in ${replaced.runs} of ${runs} runs` : "";
-  const series = `replaced after ${x.toFixed(1)} s${where}`;
-  return [
-    { kind: "guide", points: [span.min, span.max].map((y) => ({ series, x, y })) },
-    { kind: "label", align: "right", points: [{ series, x, y: span.min }] },
-  ];
+/** A dashed line for each moment, at the median of the runs that had it. Each is lower than the one before, so that no label crosses a line. */
+function momentMarks(figures: readonly Summary[], runs: number, span: Omit<Spread, "median">): Panel["marks"] {
+  const moments = momentLabels.flatMap(([moment, label]) =>
+    ofMetric(figures, momentMetrics[moment]).map((figure) => ({ ...figure, label })),
+  );
+  return moments.flatMap((moment, place): Panel["marks"] => {
+    const x = moment.median / 1000;
+    const top = span.max / (span.max / span.min) ** (0.12 * (place + 1));
+    const where = moment.runs < runs ? `, in ${moment.runs} of ${runs} runs` : "";
+    const series = `${moment.label} after ${timeText(moment.median)}${where}`;
+    return [
+      { kind: "guide", points: [span.min, top].map((y) => ({ series, x, y })) },
+      { kind: "label", align: "left", points: [{ series, x, y: top }] },
+    ];
+  });
 }
 
 /** Run files before version 0.6 have no latencies. */

@@ -99,8 +99,18 @@ export type Via = (typeof viaNames)[number];
 /** In the names of the loads of `juno bench peers` that have a fixed rate. */
 export const steadyMark = "steady";
 
-/** What `juno bench recovery` does to the leader. */
-export const faultNames = ["kill", "freeze", "slow"] as const;
+/** The faults of `juno bench recovery` and `flood` (faults/fault-kinds.ts). */
+export const faultNames = [
+  "kill",
+  "freeze",
+  "slow",
+  "equivocate",
+  "forge",
+  "censor",
+  "noisy-validator",
+  "noisy-client",
+  "restart",
+] as const;
 export type Fault = (typeof faultNames)[number];
 
 export const coresPartNames = ["validator", "cluster", "pool", "threads"] as const;
@@ -138,6 +148,7 @@ export const partNames = [
   "flood",
   "latency",
   "recovery",
+  "faults",
   "hopper",
   "micro",
   "hosts",

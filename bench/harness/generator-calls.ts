@@ -1,9 +1,9 @@
 /** Load generators that have their own clients: on threads of this process, or on the machines of `--hosts`. */
-import type { Remote } from "comlink";
 import { scaledLimits } from "../../client/client.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { type BenchCluster, connectSenders, mustHave } from "./bench-cluster.ts";
+import type { CallThread } from "./called-thread.ts";
 import {
   type Answered,
   generatorOf,
@@ -31,7 +31,7 @@ export type GeneratorCalls = {
 };
 
 /** Rejects if the generator's thread or host has ended. */
-export type CallGenerator = <Result>(work: (generator: Remote<GeneratorCalls>) => Promise<Result>) => Promise<Result>;
+export type CallGenerator = CallThread<GeneratorCalls>;
 
 export type GeneratorPlace = {
   /** Has the cluster's files. */

@@ -1,14 +1,11 @@
 /** Decides how many load generators share a workload, and starts their threads on this machine. */
-import { MessageChannel, Worker } from "node:worker_threads";
-import { wrap } from "comlink";
 import { usableProcessors } from "../../config/processors.ts";
-import { endpointOf } from "../../pools/endpoint.ts";
+import { startCalledThread } from "./called-thread.ts";
 import type { SweepFlags, WorkloadFlags } from "./flags.ts";
 import type { CallGenerator, GeneratorCalls } from "./generator-calls.ts";
 import type { GeneratorBoot } from "./generator-thread.ts";
 import { moduleFile } from "./installation.ts";
 import type { Session } from "./session.ts";
-import { unlessAborted } from "./unless-aborted.ts";
 import { payloadFile, type Workload, workloadOf } from "./workloads.ts";
 
 /** A generator takes up to four times as long for a command as a node's busiest thread, so these can send about twice its ceiling. */
@@ -51,16 +48,8 @@ export function startGeneratorThreads(
   given: Omit<GeneratorBoot, "port">,
   cleaning: AsyncDisposableStack,
 ): CallGenerator[] {
-  return Array.from({ length: count }, (_, place): CallGenerator => {
-    const name = `generator${place}`;
-    const { port1, port2: port } = new MessageChannel();
-    const workerData: GeneratorBoot = { ...given, port };
-    const thread = new Worker(moduleFile("bench/harness/generator-thread"), { name, workerData, transferList: [port] });
-    cleaning.defer(async () => void (await thread.terminate()));
-    const ended = new AbortController();
-    thread.on("error", (error) => ended.abort(new Error(`${name}: ${Object(error).message ?? error}`)));
-    thread.on("exit", (code) => ended.abort(new Error(`${name} ended by itself (${code})`)));
-    const generator = wrap<GeneratorCalls>(endpointOf(port1));
-    return (work) => unlessAborted(work(generator), ended.signal);
-  });
+  const file = moduleFile("bench/harness/generator-thread");
+  return Array.from({ length: count }, (_, place) =>
+    startCalledThread<GeneratorCalls>(file, `generator${place}`, given, cleaning),
+  );
 }

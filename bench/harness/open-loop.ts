@@ -53,6 +53,10 @@ export type OpenLoopOptions = {
   readonly onProgress?: (sent: number) => void;
 };
 
+export function longestWaitMs({ answers }: Pick<OpenLoop, "answers">): number {
+  return answers.reduce((longest, { dueMs, answeredMs }) => Math.max(longest, answeredMs - dueMs), 0);
+}
+
 /** Runs the loop to its end; rejects if the signal aborts. Unanswered commands stay under way. */
 export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoopOptions): Promise<OpenLoop> {
   const { rate, seconds, drainSeconds, signal } = options;

@@ -92,11 +92,13 @@ const redrawAfterMs = 30_000;
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
-  flags: Flags & Pick<SweepFlags, "hosts" | "regions">,
+  flags: Flags & Pick<SweepFlags, "hosts" | "regions"> & { readonly fault?: readonly string[] },
 ): Promise<boolean> {
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
     const regions = regionsOf(flags);
+    if (flags.hosts !== undefined && flags.fault !== undefined)
+      throw new Error("faulty members run on this machine only; leave out --fault or --hosts");
     const own = {
       ...readSetup(session.engine, flags.seed),
       ...(placed === undefined ? readStorage(tmpdir()) : { placed }),

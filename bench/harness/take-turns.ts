@@ -156,7 +156,10 @@ export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, sess
   return seconds;
 }
 
-function connectionsOf({ variant: { nodes, delay }, use }: Entrant): Parameters<typeof openFilesOf>[0] {
+export function connectionsOf({
+  variant: { nodes, delay },
+  use,
+}: Pick<Entrant, "variant" | "use">): Parameters<typeof openFilesOf>[0] {
   return {
     nodes,
     clients: use.workload.keys,

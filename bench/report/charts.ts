@@ -60,8 +60,8 @@ type Mark =
   | { readonly kind: "hollow"; readonly points: readonly Point[] }
   /** A row for each x, with a dot for each series. */
   | { readonly kind: "dots"; readonly points: readonly Point[] }
-  /** Horizontal bars, one for each series; dots on a logarithmic axis. */
-  | { readonly kind: "bar"; readonly points: readonly Point[] };
+  /** Horizontal bars, one for each series; dots on a logarithmic axis. With a `reference`, that value has a dashed line, and each bar shows its own. */
+  | { readonly kind: "bar"; readonly points: readonly Point[]; readonly reference?: number };
 
 const font = "DejaVu Sans, Verdana, sans-serif";
 const panelWidth = 380;
@@ -226,6 +226,19 @@ function dotLayers(points: readonly Point[], axis: Axis): object[] {
   ];
 }
 
+function referenceLayers(points: readonly Point[], reference: number, rows: object, axis: Axis): object[] {
+  const line = { type: "rule", strokeDash: [5, 4], color: "#777777" };
+  const text = { type: "text", align: "right", x: "width", dx: -4, fontSize: 11 };
+  return [
+    { data: { values: [{ y: reference }] }, mark: line, encoding: { x: encode("y", axis) } },
+    {
+      data: { values: points },
+      mark: text,
+      encoding: { y: rows, text: { field: "y", type: "quantitative", format: ".2f" } },
+    },
+  ];
+}
+
 function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
   if (mark.kind === "dots") return dotLayers(mark.points, y);
   const data = { values: mark.points };
@@ -245,6 +258,7 @@ function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
         encoding: { y: named, x: encode("y", y), ...grouped, ...pale },
       },
       { data, mark: { type: "rule", color: "#444444" }, encoding: spread },
+      ...(mark.reference === undefined ? [] : referenceLayers(mark.points, mark.reference, named, y)),
     ];
   }
   const at = { x: encode("x", x), y: encode("y", y) };

@@ -16,6 +16,7 @@ export const pageOrder: readonly string[] = [
   "flood",
   "latency",
   "recovery",
+  "faults",
   "history",
   "micro",
   "hopper",

@@ -37,6 +37,7 @@ export function renderResult(file: RunFile, headline: Headline): string {
   const summary = file.summary.filter((figure) => !isRegionFigure(figure, settings));
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   return [
+    ...storyLines(file),
     ...renderTable(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
     ...renderTable(regionTables(file, shownWithSpread)),
     ...findingsOf(file),
@@ -47,6 +48,21 @@ export function renderResult(file: RunFile, headline: Headline): string {
     `${"settings".padEnd(10)} ${asked.join("; ")}`,
     "",
   ].join("\n");
+}
+
+/** The story of each fault's first run. The run file has those of all runs. */
+function storyLines({ conditions }: RunFile): string[] {
+  const lines: string[] = [];
+  for (const [name, runs] of Map.groupBy(conditions?.clusters ?? [], (cluster) => cluster.name)) {
+    const story = runs[0]?.story;
+    if (story === undefined) continue;
+    lines.push(
+      "",
+      `${story.title} (${name}${runs.length > 1 ? ", run 1" : ""})`,
+      ...story.lines.map((line) => `  ${line}`),
+    );
+  }
+  return lines.length === 0 ? [] : [...lines, ""];
 }
 
 /** Aligns columns: the first and the last to the left, the others to the right. */

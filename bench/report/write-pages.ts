@@ -40,6 +40,7 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   flood: "How do the leader's batches follow the load?",
   "flood-effects": "Throughput, latency and memory",
   recovery: "How long does a cluster pause when its leader fails?",
+  faults: "How much of their rate do honest clients keep when a member is faulty?",
   micro: "How fast does each engine check signatures?",
 };
 
@@ -64,6 +65,7 @@ const ownBlocks: Readonly<Record<string, Writers>> = {
     loads: (file) => variantTable(file, "load", /^(throughput|batch size|latency p50|CPU of all|greatest memory)/),
   },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
+  faults: { shares: (file) => variantTable(file, "fault", /^(share|time until the leader)/) },
   throughput: { original: nextToOriginal },
   peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
@@ -90,7 +92,8 @@ export function writePages(folder: string): string[] {
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
   const file = readRun(run, folder);
   if (file === undefined) {
-    if (partNames.some((name) => name === run)) return `No run of \`juno bench ${run}\` is published.`;
+    const verb = run === "faults" ? "flood --fault" : run;
+    if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
   if (file.errors.length > 0 && file.summary.length === 0) return setup(file);

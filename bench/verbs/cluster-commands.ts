@@ -99,6 +99,10 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
       ...extentFlags,
       ...clientFlags,
       ...workloadFlags,
+      fault: namesFlag(
+        "Compare the rates without and with each of these faults, which last 20 seconds unless --seconds is given",
+        faultNames,
+      ),
       batched: {
         kind: "boolean",
         brief: "Send client batches, not single commands",
@@ -120,6 +124,7 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
     brief: "Throughput, batch sizes, queues and memory during a flood",
     customUsage: [
       { input: "--seconds 300 --every 1000 --runs 1", brief: "a long one" },
+      { input: "--fault censor,noisy-client --runs 1", brief: "the rate that honest clients keep" },
       {
         input: "--batched --workload load.mjs --set consensus.batchCommandsMax=16,128,1024",
         brief: "three batch limits",
@@ -163,7 +168,7 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
         placeholder: "count",
         default: "500",
       },
-      fault: namesFlag("What happens to the leader (kill)", faultNames),
+      fault: namesFlag("The faults, each on a cluster of its own (kill)", faultNames),
       warmUp: extentFlags.warmUp,
       threads: threadsFlag,
       ...nodeFlags,
@@ -171,10 +176,11 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Latency over time when the leader is killed, freezes or slows down",
+    brief: "Latency over time when a member fails or lies",
     customUsage: [
+      { input: "--fault equivocate --runs 1", brief: "watch a lying leader being caught, in about a minute" },
       { input: "--nodes 7 --rate 200", brief: "a larger cluster, less load" },
-      { input: "--fault kill,freeze,slow --runs 3", brief: "all three faults" },
+      { input: "--fault kill,freeze,slow --runs 3", brief: "three ways in which a leader can fail" },
     ],
   },
 });

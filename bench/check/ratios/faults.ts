@@ -1,9 +1,12 @@
 /** Ratios of clusters whose leader ends, or whose links are narrow. */
 import { nodeDefaults } from "../../../config/node-config.ts";
+import type { FaultKind } from "../../faults/fault.ts";
+import { faultKinds } from "../../faults/fault-kinds.ts";
+import { killLeader } from "../../faults/process-faults.ts";
 import { demoOf, type Workload } from "../../harness/workloads.ts";
 import { measureOnHosts } from "../../links/hosts-part.ts";
 import { namespacesObstacle } from "../../links/network-namespace.ts";
-import { endLeader, recoveryOf } from "../../recovery.ts";
+import { loadWithFault, recoveryOf } from "../../recovery.ts";
 import { inTurn, type RatioGroup } from "./group.ts";
 
 /** Each run starts two clusters. */
@@ -17,11 +20,11 @@ export const leaderRatios: RatioGroup = {
   measure: async (session, { runs }) => {
     const [shortestMs] = nodeDefaults(0, "node0").consensus.electionTimeoutMs;
     const msOf = (by: "SIGTERM" | "SIGKILL") => async () => {
-      const end = { nodes: 4, rate: 200, by, secondsBefore: 1, secondsAfter: 1 };
-      const { loop, killedMs } = await endLeader(end, session);
-      const recovery = recoveryOf(loop.answers, killedMs);
-      if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0)
-        throw new Error(`commands were refused or not answered after ${by} to the leader`);
+      const kind: FaultKind = { ...faultKinds.kill, begin: (scene) => killLeader(scene, by) };
+      const plan = { nodes: 4, rate: 200, kind, secondsBefore: 1, secondsAfter: 1 };
+      const { loop, faultMs } = await loadWithFault(plan, session);
+      const recovery = recoveryOf(loop.answers, faultMs);
+      if (recovery === undefined) throw new Error(`no command was due after ${by} to the leader`);
       return recovery.longestMs;
     };
     const sides = { stopped: msOf("SIGTERM"), killed: msOf("SIGKILL") };

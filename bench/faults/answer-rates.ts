@@ -1,0 +1,32 @@
+/** Rates of answers under a fault, from running totals over time. */
+import { at } from "../harness/workloads.ts";
+
+export type Total = { readonly atMs: number; readonly answered: number };
+
+export const windowMs = 5000;
+
+/** Answers a second. `totals` ascend in time; values between two of them are interpolated. */
+export function rateBetween(totals: readonly Total[], fromMs: number, toMs: number): number {
+  return (1000 * (answeredAt(totals, toMs) - answeredAt(totals, fromMs))) / (toMs - fromMs);
+}
+
+/** The lowest rate in any `windowMs` of this span, or the rate of a shorter span. */
+export function worstRate(totals: readonly Total[], fromMs: number, toMs: number): number {
+  const lengthMs = Math.min(windowMs, toMs - fromMs);
+  // The lowest window begins or ends at a total, or at an end of the span.
+  const inner = totals
+    .flatMap(({ atMs }) => [atMs, atMs - lengthMs])
+    .filter((ms) => ms > fromMs && ms + lengthMs < toMs);
+  return [fromMs, toMs - lengthMs, ...inner].reduce(
+    (worst, startMs) => Math.min(worst, rateBetween(totals, startMs, startMs + lengthMs)),
+    Number.POSITIVE_INFINITY,
+  );
+}
+
+function answeredAt(totals: readonly Total[], ms: number): number {
+  const next = totals.findIndex(({ atMs }) => atMs >= ms);
+  if (next <= 0) return totals.at(next)?.answered ?? 0;
+  const before = at(totals, next - 1);
+  const after = at(totals, next);
+  return before.answered + ((after.answered - before.answered) * (ms - before.atMs)) / (after.atMs - before.atMs);
+}

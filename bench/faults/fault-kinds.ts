@@ -1,0 +1,39 @@
+/** The faults that `--fault` names. */
+import type { Fault } from "../harness/flags.ts";
+import type { FaultKind } from "./fault.ts";
+import { censor, equivocate, forge } from "./leader-lies.ts";
+import { noisyClients, noisyValidator, prepareNoisyClients } from "./noisy-members.ts";
+import { freezeLeader, killLeader, restartFollower, slowLeader } from "./process-faults.ts";
+
+const lying = { culprit: "leader", program: "relays", spareClients: 1 } as const;
+
+export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
+  kill: { title: "The leader is killed", culprit: "leader", begin: killLeader },
+  freeze: { title: "The leader freezes", culprit: "leader", begin: freezeLeader },
+  slow: {
+    title: "The leader runs for only a tenth of the time",
+    culprit: "leader",
+    isGradual: true,
+    begin: slowLeader,
+  },
+  equivocate: { title: "The leader signs two different logs", ...lying, begin: equivocate },
+  forge: { title: "The leader forges a command", ...lying, begin: forge },
+  censor: { title: "The leader ignores one client", ...lying, needsDemo: true, isGradual: true, begin: censor },
+  "noisy-validator": {
+    title: "A follower floods its peers",
+    culprit: "follower",
+    program: "noise",
+    isGradual: true,
+    begin: noisyValidator,
+  },
+  "noisy-client": {
+    title: "Two clients flood the nodes",
+    program: "noise",
+    spareClients: 3,
+    needsDemo: true,
+    isGradual: true,
+    prepare: prepareNoisyClients,
+    begin: noisyClients,
+  },
+  restart: { title: "A follower is killed and restarts", isGradual: true, begin: restartFollower },
+};

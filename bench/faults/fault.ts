@@ -1,0 +1,83 @@
+/** The types that all faults share, and the names of their figures. */
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import type { BenchCluster } from "../harness/bench-cluster.ts";
+import type { CallThread } from "../harness/called-thread.ts";
+import type { Logged } from "../harness/machine.ts";
+import type { OpenLoop } from "../harness/open-loop.ts";
+import type { FaultyCalls } from "./faulty-thread.ts";
+
+export type FaultKind = {
+  readonly title: string;
+  /** The node whose log the audit leaves out. */
+  readonly culprit?: "leader" | "follower";
+  /** It needs the faulty program: with relays on the nodes' links and on those of the first spare client, or without. */
+  readonly program?: "relays" | "noise";
+  /** The keys that it needs besides those of the load. */
+  readonly spareClients?: number;
+  /** It sends commands of the demo, which an application does not know. */
+  readonly needsDemo?: true;
+  /** The cluster goes on committing, so the fault takes longer to show. */
+  readonly isGradual?: true;
+  /** Runs before the warm-up. */
+  readonly prepare?: (stage: Stage) => Promise<void>;
+  readonly begin: (scene: Scene) => Promise<RunningFault>;
+};
+
+/** A cluster that is ready for a fault. */
+export type Stage = {
+  readonly cluster: BenchCluster;
+  readonly program: CallThread<FaultyCalls>;
+  /** The id of the first spare client. */
+  readonly spare: number;
+  /** Is disposed before the cluster stops. */
+  readonly cleaning: AsyncDisposableStack;
+};
+
+/** The same at the beginning of the fault. */
+export type Scene = Stage & {
+  /** Of all nodes, by id. */
+  readonly before: readonly NodeStatus[];
+  readonly leader: NodeStatus;
+  /** The last one in the order of candidates. */
+  readonly follower: NodeStatus;
+  /** Aborts when the load has ended. */
+  readonly loadEnd: AbortSignal;
+};
+
+export type RunningFault = {
+  /** False while the load should go on, since the cluster has not reacted yet. */
+  readonly isSettled?: () => boolean;
+  /** To be called after the load. Ends the fault, and rejects if it did not happen. */
+  readonly end: () => Promise<FaultReport>;
+};
+
+/** The load goes on for at most so long until a fault is settled. */
+export const settleMsMax = 60_000;
+
+export const momentMetrics = {
+  noticed: "time until a follower asked for a new leader",
+  replaced: "time until the leader was replaced",
+  restarted: "time until the follower was started again",
+  caughtUp: "time until the follower had caught up",
+} as const;
+export type Moment = keyof typeof momentMetrics;
+
+export const victimMetric = "longest wait of the censored client";
+export const programMetric = "CPU of the faulty program";
+
+export type FaultReport = {
+  /** On the clock of `performance.now`. */
+  readonly beganAt: number;
+  /** Milliseconds from then. */
+  readonly moments: { readonly [Name in Moment]?: number | undefined };
+  /** Sentences that say what the member did, and how the others reacted. */
+  readonly lines: readonly string[];
+  /** The commands of the censored client. */
+  readonly victim?: OpenLoop;
+  /** Gets the audited entries of the spare clients. Returns further sentences, or throws. */
+  readonly checkLog?: (spares: readonly Logged[]) => string[];
+};
+
+export function notHappened(reason: string): Error {
+  return new Error(`the fault did not happen: ${reason}`);
+}

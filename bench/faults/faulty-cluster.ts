@@ -1,0 +1,143 @@
+/**
+ * A benchmark's cluster that suffers one fault.
+ *
+ *     await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload }, session);
+ *     const { begin, audit } = await faulty.prepareRun();
+ *     const fault = await begin();
+ *     const { commands } = await measureFlood(faulty.cluster, flood);
+ *     await audit(commands, await fault.end());
+ */
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { type CallThread, startCalledThread } from "../harness/called-thread.ts";
+import { moduleFile } from "../harness/installation.ts";
+import { longestWaitMs } from "../harness/open-loop.ts";
+import type { Session } from "../harness/session.ts";
+import { startVariant, type Use, type Variant, type VariantCluster } from "../harness/sweep.ts";
+import { at } from "../harness/workloads.ts";
+import { rerouteLinks } from "../links/reroute-links.ts";
+import { auditLogs } from "./audit-logs.ts";
+import {
+  type FaultKind,
+  type FaultReport,
+  momentMetrics,
+  programMetric,
+  type Scene,
+  type Stage,
+  victimMetric,
+} from "./fault.ts";
+import type { FaultyCalls } from "./faulty-thread.ts";
+import { timeText } from "./story-words.ts";
+
+export type Figure = readonly [metric: string, unit: string, value: number];
+export type EndedFault = FaultReport & { readonly culprit: number | undefined; readonly figures: readonly Figure[] };
+export type BegunFault = {
+  /** On the clock of `performance.now`. */
+  readonly at: number;
+  readonly isSettled: () => boolean;
+  readonly end: () => Promise<EndedFault>;
+};
+
+export type FaultyCluster = AsyncDisposable & {
+  readonly cluster: VariantCluster;
+  /** To be called after the warm-up, while no command is in flight. */
+  readonly prepareRun: () => Promise<FaultRun>;
+};
+
+export type FaultRun = {
+  readonly begin: () => Promise<BegunFault>;
+  /** Gets the number of commands answered since `prepareRun`. If the audit passes, it adds the fault's story to the journal. */
+  readonly audit: (answered: number, ended: EndedFault) => Promise<void>;
+};
+
+export function requireTolerance(nodes: number): void {
+  if (nodes < 4) throw new Error("a cluster of fewer than 4 nodes tolerates no faulty node; use --nodes 4 or more");
+}
+
+export function requireWholeLog({ settings }: Pick<Session, "settings">): void {
+  if (settings.has("log.keepEntries"))
+    throw new Error("the audit after a fault needs the whole log; leave out log.keepEntries");
+}
+
+export async function startFaultyCluster(
+  kind: FaultKind,
+  variant: Variant,
+  use: Use,
+  session: Session,
+): Promise<FaultyCluster> {
+  await using starting = new AsyncDisposableStack();
+  const { keys } = use.workload;
+  let program: CallThread<FaultyCalls> = () => Promise.reject(new Error("assert: the fault has a program"));
+  const prepare = async (layout: ClusterLayout): Promise<void> => {
+    if (kind.program === undefined) return;
+    program = startCalledThread(moduleFile("bench/faults/faulty-thread"), "faulty program", { layout }, starting);
+    if (kind.program !== "relays") return;
+    const relayed = { nodes: layout.nodes, clients: layout.clients.slice(keys) };
+    await rerouteLinks(relayed, (_, { id, url }) => program((calls) => calls.openRelay(id, url)));
+  };
+  const faulty = { spareClients: kind.spareClients ?? 0, prepare };
+  const cluster = starting.use(await startVariant(variant, { ...use, faulty }, session));
+  const record = session.journal.clusters.at(-1);
+  const stage: Stage = { cluster, program, spare: keys, cleaning: starting.use(new AsyncDisposableStack()) };
+  await kind.prepare?.(stage);
+  const prepareRun = async (): Promise<FaultRun> => {
+    if (kind.program) await program(async (calls) => calls.readKeys(await cluster.leader()));
+    const after = Math.max(...(await cluster.statuses()).map(({ commitIndex }) => commitIndex));
+    const audit: FaultRun["audit"] = async (answered, { culprit, lines, checkLog }) => {
+      session.say("Auditing the honest nodes' logs.");
+      const audited = await auditLogs(cluster, { culprit, keys, after, answered });
+      const story = { title: kind.title, lines: [...lines, ...audited.lines, ...(checkLog?.(audited.spares) ?? [])] };
+      if (record !== undefined) record.story = story;
+    };
+    return { begin: () => beginFault(kind, stage, session), audit };
+  };
+  const kept = starting.move();
+  return { cluster, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Promise<BegunFault> {
+  const { cluster, program, cleaning } = stage;
+  const loadEnd = cleaning.adopt(new AbortController(), (controller) => controller.abort());
+  const programMs = async (): Promise<number> => (kind.program ? program((calls) => calls.cpuMs()) : 0);
+  const programBeforeMs = await programMs();
+  const leader = await cluster.leader();
+  const before = await cluster.statuses();
+  const follower = at(before, leader + before.length - 1);
+  const scene: Scene = { ...stage, before, leader: at(before, leader), follower, loadEnd: loadEnd.signal };
+  cluster.signal.throwIfAborted();
+  const startedAt = performance.now();
+  const { isSettled = () => true, end } = await kind.begin(scene);
+  const begunAt = performance.now();
+  say(`${kind.title} now.`);
+  return {
+    at: begunAt,
+    isSettled,
+    end: async () => {
+      loadEnd.abort();
+      const programShare = ((await programMs()) - programBeforeMs) / (performance.now() - startedAt);
+      const report = await end();
+      const figures = figuresOf(report);
+      if (kind.program) figures.push([programMetric, "% of a core", 100 * programShare]);
+      const lines = [...report.lines, await leaderLine(scene, report)];
+      return { ...report, lines, figures, culprit: kind.culprit && scene[kind.culprit].id };
+    },
+  };
+}
+
+function figuresOf({ moments, victim }: FaultReport): Figure[] {
+  const figures: Figure[] = [];
+  const times = new Map(Object.entries(moments));
+  for (const [moment, metric] of Object.entries(momentMetrics)) {
+    const ms = times.get(moment);
+    if (ms !== undefined) figures.push([metric, "ms", ms]);
+  }
+  if (victim !== undefined) figures.push([victimMetric, "ms", longestWaitMs(victim)]);
+  return figures;
+}
+
+async function leaderLine({ cluster, leader, before }: Scene, { moments }: FaultReport): Promise<string> {
+  const { name } = at(before, await cluster.leader());
+  const term = Math.max(...(await cluster.statuses()).map((status) => status.term));
+  if (term === leader.term) return `The leader is still ${name}, in term ${term}.`;
+  const when = moments.replaced === undefined ? "" : ` after ${timeText(moments.replaced)}`;
+  return `The leader of term ${leader.term} was replaced${when}. Now ${name} leads, in term ${term}.`;
+}

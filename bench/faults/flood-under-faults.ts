@@ -1,0 +1,175 @@
+/** `juno bench flood --fault`: floods each cluster first without its fault and then with it, and compares the rates. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { FloodFlags } from "../flood.ts";
+import { requireOpenFiles } from "../harness/bench-cluster.ts";
+import { startSecondsOf, warmUpSecondsOf } from "../harness/durations.ts";
+import type { Fault } from "../harness/flags.ts";
+import { commandsInFlight, type Flood } from "../harness/generator.ts";
+import { sharedWorkloadOf } from "../harness/local-generators.ts";
+import { extentsOf, floodSeconds, measureFlood } from "../harness/measure-flood.ts";
+import { observe } from "../harness/observe.ts";
+import type { Session } from "../harness/session.ts";
+import { checkUse, sweepSettings, type VariantCluster, variantsOf } from "../harness/sweep.ts";
+import { connectionsOf, inTurns } from "../harness/take-turns.ts";
+import { warmUp } from "../harness/warm-up.ts";
+import { settingsOf } from "../harness/workloads.ts";
+import type { Measured } from "../report/run-file.ts";
+import { labelled } from "../report/series.ts";
+import { rateBetween, type Total, windowMs, worstRate } from "./answer-rates.ts";
+import { settleMsMax } from "./fault.ts";
+import { faultKinds } from "./fault-kinds.ts";
+import {
+  type EndedFault,
+  type FaultyCluster,
+  type Figure,
+  requireTolerance,
+  requireWholeLog,
+  startFaultyCluster,
+} from "./faulty-cluster.ts";
+import { calmMetric, shareMetrics } from "./share-report.ts";
+
+/** Long enough to replace a censoring leader or restart a follower, and to measure the rate afterwards. */
+const faultSeconds = 20;
+/** The fault begins when the flood has reached its full rate. */
+const leadInSeconds = 1;
+const auditSeconds = 5;
+const countEveryMs = 100;
+/** A rate over a shorter time depends on single batches. */
+const spanMsMin = 1000;
+
+type TimedFlood = Flood & { readonly seconds: number };
+
+export async function floodUnderFaults(
+  flags: FloodFlags,
+  faults: readonly Fault[],
+  session: Session,
+): Promise<Measured> {
+  const { runs = flags.quick ? 1 : 3, seconds = flags.quick ? windowMs / 1000 : faultSeconds } = flags;
+  checkFlags(flags, faults, seconds);
+  requireWholeLog(session);
+  const calmSeconds = flags.quick ? 1 : Math.min(seconds, floodSeconds);
+  const batched = flags.batched || flags.batch !== undefined;
+  const workload = sharedWorkloadOf(flags, session);
+  const use = { ...flags, workload };
+  await checkUse(use);
+  const extents = extentsOf(flags);
+  const variants = variantsOf(flags, session);
+  for (const variant of variants) requireOpenFiles(connectionsOf({ variant, use }));
+  const turns = variants.flatMap((variant) => {
+    const flood = { batched, open: variant.open, batch: variant.batch, seconds };
+    return faults.map((fault) => ({ name: labelled(fault, variant.label), fault, variant, flood }));
+  });
+  const [inFlight, ...otherLoads] = new Set(turns.map(({ flood }) => commandsInFlight(workload, flood)));
+  const settings = {
+    ...settingsOf(workload),
+    ...sweepSettings(flags, variants),
+    ...(inFlight !== undefined && otherLoads.length === 0 && { inFlight }),
+    ...extents.settings,
+    fault: faults,
+    seconds,
+    calmSeconds,
+    runs,
+    batched,
+  };
+  const runSeconds = turns.reduce((sum, { variant: { nodes }, flood }) => {
+    const size = { nodes, workload };
+    return (
+      sum + startSecondsOf(size) + warmUpSecondsOf(size, [flood], extents.warmUp) + calmSeconds + seconds + auditSeconds
+    );
+  }, 0);
+  session.plan(settings, runs * runSeconds);
+  const rows = session.keptRows();
+  const samples = session.keptRows("samples");
+  await inTurns(turns, runs, session, async ({ name, fault, variant, flood }, run) => {
+    await using faulty = await startFaultyCluster(faultKinds[fault], { ...variant, label: name }, use, session);
+    await warmUp(faulty.cluster, { name, floods: [flood], extent: extents.warmUp }, session);
+    const calmFlood = { ...flood, seconds: calmSeconds };
+    const calm = (await observe(faulty.cluster, calmFlood, name, session.journal)).commandsPerSecond;
+    const measured = await floodWithFault(faulty, flood);
+    const { totals, fromMs, toMs, ended } = measured;
+    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures])
+      rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
+    for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
+      const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);
+      samples.push({
+        series: name,
+        xName: "time from the fault (ms)",
+        x,
+        run,
+        metric: "throughput",
+        unit: "commands/s",
+        value,
+      });
+    }
+    const rate = Math.round(rateBetween(totals, fromMs, toMs));
+    session.say(`run ${run} of ${runs}, ${name}: ${rate}/s with the fault, ${Math.round(calm)}/s without`);
+  });
+  const notes = [
+    "a share is the honest clients' rate with the fault, divided by their rate on the same cluster just before.",
+  ];
+  return { settings, rows, samples, errors: [], notes };
+}
+
+function checkFlags(flags: FloodFlags, faults: readonly Fault[], seconds: number): void {
+  for (const nodes of flags.nodes ?? []) requireTolerance(nodes);
+  if (flags.down?.some((count) => count > 0))
+    throw new Error("a fault needs all nodes running; leave out --down or --fault");
+  if (flags.commands !== undefined) throw new Error("a fault lasts for a time; use --seconds instead of --commands");
+  if (seconds * 1000 < windowMs) throw new Error("--fault reports the worst five seconds; use --seconds 5 or more");
+  if (flags.workload === "balances")
+    throw new Error("queries pass neither the leader nor the log; use --fault with a workload that has commands");
+  const unfit = faults.find((fault) => faultKinds[fault].needsDemo);
+  if (flags.application !== undefined && unfit !== undefined)
+    throw new Error(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
+}
+
+/** Records the generators' running totals until it is disposed. It asks no node, since a faulty one may not answer. */
+function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposable {
+  const count = async (): Promise<void> => {
+    const counts = await Promise.all(generators.map((generator) => generator.answered?.()));
+    totals.push({ atMs: performance.now(), answered: counts.reduce((sum, own) => sum + (own?.all ?? 0), 0) });
+  };
+  // If a generator has failed, its flood reports that.
+  const tryToCount = (): void => void count().catch(() => undefined);
+  tryToCount();
+  return setInterval(tryToCount, countEveryMs);
+}
+
+type Faulted = { readonly totals: Total[]; readonly fromMs: number; readonly toMs: number; readonly ended: EndedFault };
+
+async function floodWithFault({ cluster, prepareRun }: FaultyCluster, flood: TimedFlood): Promise<Faulted> {
+  const { begin, audit } = await prepareRun();
+  const totals: Total[] = [];
+  using _counting = countAnswers(cluster, totals);
+  let answered = 0;
+  const send = async (seconds: number): Promise<void> => {
+    // The processor time of a frozen node cannot be read on every system.
+    const { commands, kinds } = await measureFlood({ ...cluster, cpuMs: async () => 0 }, { ...flood, seconds });
+    answered += commands - (kinds?.queries.commands ?? 0);
+  };
+  const plannedEndMs = performance.now() + 1000 * (leadInSeconds + flood.seconds);
+  const sending = send(leadInSeconds + flood.seconds);
+  await Promise.race([sending, sleep(1000 * leadInSeconds)]);
+  const fault = await begin();
+  // On a busy machine, a fault can take seconds to begin.
+  const toMs = Math.max(plannedEndMs, performance.now() + spanMsMin);
+  await sending;
+  while (performance.now() < toMs + (fault.isSettled() ? 0 : settleMsMax)) await send(1);
+  const ended = await fault.end();
+  await audit(answered, ended);
+  return { totals, fromMs: Math.min(ended.beganAt, toMs - spanMsMin), toMs, ended };
+}
+
+function rateFigures(calm: number, { totals, fromMs, toMs, ended }: Faulted): Figure[] {
+  const rate = rateBetween(totals, fromMs, toMs);
+  const figures: Figure[] = [
+    [calmMetric, "commands/s", calm],
+    ["throughput", "commands/s", rate],
+    [shareMetrics.whole, "times", rate / calm],
+    [shareMetrics.worst, "times", worstRate(totals, fromMs, toMs) / calm],
+  ];
+  const replacedMs = ended.beganAt + (ended.moments.replaced ?? Number.POSITIVE_INFINITY);
+  if (replacedMs + spanMsMin <= toMs)
+    figures.push([shareMetrics.afterwards, "times", rateBetween(totals, replacedMs, toMs) / calm]);
+  return figures;
+}

@@ -1,0 +1,147 @@
+/** Faults that signals cause: a leader that is killed, frozen or slow, and a follower that restarts. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { BenchCluster } from "../harness/bench-cluster.ts";
+import { machineAt } from "../harness/machine.ts";
+import { at } from "../harness/workloads.ts";
+import { notHappened, type RunningFault, type Scene } from "./fault.ts";
+import { countText, timeText } from "./story-words.ts";
+
+/** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
+const slowCycle = { pausedMs: 270, runningMs: 30 };
+/** A status costs a node little, and a replacement or a start takes seconds. */
+const askNodeMs = 100;
+const downMs = 5000;
+const catchUpMsMax = 60_000;
+
+export async function killLeader(scene: Scene, by: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<RunningFault> {
+  const beganAt = scene.cluster.kill(scene.leader.id, by);
+  return {
+    end: async () => {
+      await requireNewTerm(scene);
+      return {
+        beganAt,
+        moments: {},
+        lines: [`The leader ${scene.leader.name} got ${by}, which closed its connections.`],
+      };
+    },
+  };
+}
+
+export async function freezeLeader(scene: Scene): Promise<RunningFault> {
+  const stalling = scene.cleaning.use(stall(scene.cluster, scene.leader.id, "freeze"));
+  const beganAt = performance.now();
+  return {
+    end: async () => {
+      stalling.dispose();
+      await requireNewTerm(scene);
+      return {
+        beganAt,
+        moments: {},
+        lines: [`The leader ${scene.leader.name} was suspended with its connections open.`],
+      };
+    },
+  };
+}
+
+export async function slowLeader(scene: Scene): Promise<RunningFault> {
+  const stalling = scene.cleaning.use(stall(scene.cluster, scene.leader.id, "slow"));
+  const beganAt = performance.now();
+  const replacing = untilReplaced(scene);
+  const { pausedMs, runningMs } = slowCycle;
+  return {
+    end: async () => {
+      const replacedAt = await replacing;
+      stalling.dispose();
+      return {
+        beganAt,
+        moments: { replaced: replacedAt && replacedAt - beganAt },
+        lines: [`The leader ${scene.leader.name} was suspended for ${pausedMs} of every ${pausedMs + runningMs} ms.`],
+      };
+    },
+  };
+}
+
+async function requireNewTerm({ cluster, leader }: Scene): Promise<void> {
+  if ((await cluster.statuses()).every(({ term }) => term <= leader.term))
+    throw notHappened(`the nodes are still in the term of ${leader.name}`);
+}
+
+/** The time at which a follower first names another leader; undefined if the load ends before. */
+async function untilReplaced({ cluster, leader, follower, loadEnd }: Scene): Promise<number | undefined> {
+  const { status } = machineAt(cluster.layout.dir, loadEnd);
+  while (!loadEnd.aborted) {
+    const named = (await status(follower.name).catch(() => undefined))?.leader ?? leader.id;
+    if (named !== leader.id) return performance.now();
+    await sleep(askNodeMs);
+  }
+  return undefined;
+}
+
+/** Suspends a node, entirely or for most of the time, until the result is disposed. */
+function stall({ pids, signal }: BenchCluster, node: number, fault: "freeze" | "slow"): DisposableStack {
+  let timer: NodeJS.Timeout | undefined;
+  const send = (name: "SIGSTOP" | "SIGCONT"): void => {
+    // After an abort, the process may be gone.
+    if (!signal.aborted) process.kill(at(pids, node), name);
+  };
+  const pause = (): void => {
+    send("SIGSTOP");
+    if (fault === "slow") timer = setTimeout(resume, slowCycle.pausedMs);
+  };
+  const resume = (): void => {
+    send("SIGCONT");
+    timer = setTimeout(pause, slowCycle.runningMs);
+  };
+  pause();
+  const stalling = new DisposableStack();
+  stalling.defer(() => {
+    clearTimeout(timer);
+    send("SIGCONT");
+  });
+  return stalling;
+}
+
+export async function restartFollower(scene: Scene): Promise<RunningFault> {
+  const { cluster, follower, cleaning, loadEnd } = scene;
+  const beganAt = cluster.kill(follower.id, "SIGKILL");
+  const abandoned = new AbortController();
+  const signal = AbortSignal.any([cluster.signal, abandoned.signal]);
+  const comeBack: RunningFault["end"] = async () => {
+    await sleep(downMs, undefined, { signal });
+    const restarted = performance.now() - beganAt;
+    await cluster.restart(follower.id);
+    const entries = (await untilCaughtUp(scene, signal)) - follower.commitIndex;
+    const caughtUp = performance.now() - beganAt;
+    const when = `${timeText(caughtUp - restarted)} later${loadEnd.aborted ? ", after the end of the load" : ""}`;
+    const lines = [
+      `The follower ${follower.name} was killed, and started again after ${timeText(restarted)}.`,
+      `It had caught up ${when}. The log had grown by ${countText(entries)} entries since the kill.`,
+    ];
+    return { beganAt, moments: { restarted, caughtUp }, lines };
+  };
+  let isSettled = false;
+  const report = comeBack();
+  const settled = Promise.allSettled([report]).then(() => {
+    isSettled = true;
+  });
+  // No node may start after its cluster has stopped.
+  cleaning.defer(() => {
+    abandoned.abort();
+    return settled;
+  });
+  return { isSettled: () => isSettled, end: () => report };
+}
+
+/** Waits until the follower has applied all that the leader had applied `askNodeMs` before, and returns that index. */
+async function untilCaughtUp({ cluster, leader, follower }: Scene, signal: AbortSignal): Promise<number> {
+  const { status } = machineAt(cluster.layout.dir, signal);
+  const deadline = performance.now() + catchUpMsMax;
+  while (performance.now() < deadline) {
+    const wanted = (await status(leader.name)).appliedIndex;
+    await sleep(askNodeMs, undefined, { signal });
+    const { pid, appliedIndex } = await status(follower.name);
+    if (pid === follower.pid) throw notHappened(`${follower.name} still has its first process`);
+    if (appliedIndex >= wanted) return wanted;
+  }
+  throw new Error(`${follower.name} did not catch up within ${catchUpMsMax / 1000} s`);
+}

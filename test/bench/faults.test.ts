@@ -1,0 +1,124 @@
+/** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
+import test from "ava";
+import { rateBetween, worstRate } from "../../bench/faults/answer-rates.ts";
+import { haveSameLog } from "../../bench/faults/audit-logs.ts";
+import { createFrameRewriter } from "../../bench/faults/frame-rewriter.ts";
+import { createLiar, framesInstead, type Liar, type Lie } from "../../bench/faults/lying-leader.ts";
+import { shareMetrics } from "../../bench/faults/share-report.ts";
+import type { ValidatorKeys } from "../../bench/faults/validator-keys.ts";
+import { faultsBenchmark } from "../../bench/flood.ts";
+import { at } from "../../bench/harness/workloads.ts";
+import { jointPicture } from "../../bench/plot.ts";
+import { renderSvg } from "../../bench/report/draw-picture.ts";
+import { renderResult } from "../../bench/report/result-table.ts";
+import { encodeFrames } from "../../transport/frame.ts";
+import { encodeHello } from "../../transport/hello.ts";
+import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { cluster, commandOf, digest, frameOf, seedOfNode } from "../wire/cluster.ts";
+import { sampleRun } from "./sample-run.ts";
+
+const keys: ValidatorKeys = {
+  clusterId: cluster,
+  configurationId: cluster,
+  count: 4,
+  sign: (node, body) => frameOf(body, { seed: seedOfNode(node) }),
+};
+const liarOf = (kind: Lie["kind"]): Liar => createLiar({ kind, leader: 1, term: 1, victim: 8 }, keys);
+
+/** Node n leads term n. */
+function batchOf(leader: number, prevIndex: number): Uint8Array {
+  const term = leader as Term;
+  const entries = [{ term, command: commandOf(7, prevIndex, Uint8Array.of(1)) }];
+  const place = { prevIndex: prevIndex as LogIndex, prevHash: digest(1), endHash: digest(2) };
+  return frameOf({
+    $case: "appendEntries",
+    value: { term, leader: leader as NodeId, ...place, entries, proof: undefined },
+  });
+}
+
+test("the two halves get the same two batches in opposite orders, until another node leads", (t) => {
+  const liar = liarOf("equivocate");
+  for (const to of [0, 2, 3]) t.deepEqual(framesInstead(liar, to, batchOf(1, 5), 10), [batchOf(1, 5)]);
+  const batches = framesInstead(liar, 3, batchOf(1, 6), 20);
+  t.is(batches.length, 2);
+  t.notDeepEqual(batches[0], batches[1]);
+  for (const to of [0, 2]) t.deepEqual(framesInstead(liar, to, batchOf(1, 6), 21), batches.toReversed());
+  const timeout = frameOf({ $case: "timeout", value: { term: 2 as Term, node: 3 as NodeId } });
+  for (const now of [30, 35]) framesInstead(liar, 0, timeout, now);
+  t.deepEqual(framesInstead(liar, 0, batchOf(2, 6), 40), [batchOf(2, 6)]);
+  t.deepEqual(framesInstead(liar, 0, batchOf(1, 7), 50), [batchOf(1, 7)]);
+  t.deepEqual(liar.record, { first: { at: 20, index: 7 }, objections: new Map([[3, 30]]), replacedAt: 40 });
+});
+
+test("a censoring leader loses only its victim's commands, also from relayed ones", (t) => {
+  const liar = liarOf("censor");
+  const served = commandOf(7, 1, Uint8Array.of(1));
+  const ignored = commandOf(8, 1, Uint8Array.of(1));
+  const relayOf = (...commands: Uint8Array[]) => frameOf({ $case: "relay", value: { node: 2 as NodeId, commands } });
+  t.deepEqual(framesInstead(liar, 1, served, 0), [served]);
+  t.deepEqual(framesInstead(liar, 2, ignored, 0), [ignored]);
+  t.is(liar.record.first, undefined);
+  t.deepEqual(framesInstead(liar, 1, ignored, 0), []);
+  t.deepEqual(framesInstead(liar, 1, relayOf(ignored), 0), []);
+  t.deepEqual(framesInstead(liar, 1, relayOf(ignored, served), 0), [relayOf(served)]);
+});
+
+test("a relay replaces frames wherever the stream is cut", (t) => {
+  const streamOf = (...texts: string[]) =>
+    Buffer.concat([
+      encodeHello("push"),
+      ...encodeFrames(
+        texts.map((text) => Buffer.from(text)),
+        "stream",
+      ),
+    ]);
+  const stream = streamOf("a", "dropped", "b");
+  for (let cut = 0; cut <= stream.length; cut++) {
+    const rewrite = createFrameRewriter((frame) => (frame.length > 1 ? [] : [frame, frame]));
+    t.deepEqual(
+      Buffer.concat([stream.subarray(0, cut), stream.subarray(cut)].map(rewrite)),
+      streamOf("a", "a", "b", "b"),
+    );
+  }
+});
+
+test("the worst five seconds contain the whole pause, wherever it is", (t) => {
+  for (const pauseMs of [0, 4100, 18_000]) {
+    const totals = [
+      { atMs: 0, answered: 0 },
+      { atMs: pauseMs, answered: pauseMs },
+      { atMs: pauseMs + 2000, answered: pauseMs },
+      { atMs: 20_000, answered: 18_000 },
+    ];
+    t.is(rateBetween(totals, 0, 20_000), 900);
+    t.is(worstRate(totals, 0, 20_000), 600);
+    t.is(worstRate(totals, pauseMs, pauseMs + 2000), 0);
+  }
+});
+
+test("the audit waits for a node that is behind, and fails if two logs differ", (t) => {
+  const first = { name: "node0", commitIndex: 9, appliedIndex: 9, logHash: "aa" };
+  const second = { ...first, name: "node1" };
+  t.true(haveSameLog([first, second]));
+  t.false(haveSameLog([first, { ...second, commitIndex: 8, logHash: "bb" }]));
+  t.throws(() => haveSameLog([first, { ...second, logHash: "bb" }]), { message: /node0 and node1 differ at index 9/ });
+});
+
+test("the output tells the story, and table and picture have both shares", async (t) => {
+  const same = { series: "forge", xName: "", x: "", run: 1, unit: "times" };
+  const rows = [
+    { ...same, metric: shareMetrics.whole, value: 0.93 },
+    { ...same, metric: shareMetrics.worst, value: 0.71 },
+  ];
+  const story = { title: "The leader forges a command", lines: ["It was caught."] };
+  const clusters = [{ name: "forge", layouts: ["single"], timeoutScale: 1, elections: 1, handOvers: 0, story }];
+  const run = sampleRun("faults", { rows, conditions: { clusters, warmUps: [], observations: [] } });
+  t.regex(
+    renderResult(run, faultsBenchmark.headline),
+    /command \(forge\)\n {2}It was caught\.\n\nfault .*\nforge +0\.93 +0\.71\n/,
+  );
+  const drawn = at(faultsBenchmark.pictures(run), 0);
+  t.is(drawn.name, "faults");
+  for (const { spec } of [drawn, jointPicture([run, run])])
+    t.regex(await renderSvg(spec), />The leader forges a command \(.*>0\.93<.*>0\.71</s);
+});

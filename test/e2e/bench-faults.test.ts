@@ -1,0 +1,73 @@
+/** The benchmarks' faulty members, on real processes. */
+import test from "ava";
+import { momentMetrics, victimMetric } from "../../bench/faults/fault.ts";
+import { faultKinds } from "../../bench/faults/fault-kinds.ts";
+import { startFaultyCluster } from "../../bench/faults/faulty-cluster.ts";
+import { calmMetric, shareMetrics } from "../../bench/faults/share-report.ts";
+import { measureFlood } from "../../bench/harness/measure-flood.ts";
+import { type Session, silentSession } from "../../bench/harness/session.ts";
+import { demoOf } from "../../bench/harness/workloads.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import { isNear, measured } from "./bench-measured.ts";
+import { oneOf, rowsOf } from "./bench-run-file.ts";
+
+const recovery = "recovery --quick --rate 50 --warm-up 0 --fault";
+
+function storyOf({ conditions }: RunFile, fault: string): string {
+  return conditions?.clusters.find(({ name }) => name === fault)?.story?.lines.join("\n") ?? "";
+}
+
+test.serial("a leader that equivocates is noticed and replaced, and the others keep the evidence", async (t) => {
+  const run = await measured(t, `${recovery} equivocate`);
+  t.regex(
+    storyOf(run, "equivocate"),
+    /^The leader (node\d) signed two .*both batches with the signatures of \1\..*was replaced after .*have the same log/s,
+  );
+  t.true(oneOf(run.rows, momentMetrics.noticed) < oneOf(run.rows, momentMetrics.replaced));
+});
+
+test.serial("a flood from two generators goes on after its leader forges a command", async (t) => {
+  const run = await measured(t, "flood --quick --workload demo --open 4 --generators 2 --fault forge");
+  t.regex(storyOf(run, "forge"), /name of client2, .*stored that batch .*forged command is in no honest log/s);
+  const share = oneOf(run.rows, shareMetrics.whole);
+  t.true(share > 0);
+  isNear(t, share, oneOf(run.rows, "throughput") / oneOf(run.rows, calmMetric));
+});
+
+test.serial("a censored client waits until the leader is replaced", async (t) => {
+  const { rows, samples } = await measured(t, `${recovery} censor`);
+  t.true(oneOf(rows, victimMetric) > oneOf(rows, momentMetrics.replaced));
+  t.true(rowsOf(samples, "latency", "censor, run 1, censored client").length >= 10);
+});
+
+test.serial("the nodes count the noise of a validator and of clients", async (t) => {
+  const run = await measured(t, `${recovery} noisy-validator,noisy-client`);
+  t.regex(storyOf(run, "noisy-validator"), /set [1-9][\d,]+ of them aside/);
+  t.regex(storyOf(run, "noisy-client"), /refused [1-9][\d,]* wrong signatures/);
+});
+
+test.serial("a restarted follower catches up, and is part of the audit", async (t) => {
+  const run = await measured(t, `${recovery} restart`);
+  t.true(oneOf(run.rows, momentMetrics.restarted) > 4900);
+  t.true(oneOf(run.rows, momentMetrics.caughtUp) > oneOf(run.rows, momentMetrics.restarted));
+  t.regex(storyOf(run, "restart"), /node0, node1, node2 and node3 have the same log/);
+});
+
+test.serial("a run fails if its fault did not happen, or if a command is missing or doubled", async (t) => {
+  const session: Session = {
+    ...silentSession(new AbortController().signal, 1),
+    engine: "simd",
+    set: [],
+    settings: new Map(),
+  };
+  const variant = { label: "", nodes: 4, set: [] };
+  await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload: demoOf(1) }, session);
+  const { begin, audit } = await faulty.prepareRun();
+  // Without load, the leader sends no batch that a relay could change.
+  await t.throwsAsync((await begin()).end(), { message: /^the fault did not happen/ });
+  await measureFlood(faulty.cluster, { batched: false, count: 10 });
+  const ended = { beganAt: 0, moments: {}, lines: [], figures: [], culprit: undefined };
+  await t.throwsAsync(audit(11, ended), { message: /missing: 11 were answered, but 10 took effect/ });
+  await t.throwsAsync(audit(9, ended), { message: /doubled: 9 were answered, but 10 took effect/ });
+  await t.notThrowsAsync(audit(10, ended));
+});
