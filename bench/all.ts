@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about an hour on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 80 minutes on two cores. */
 
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
@@ -64,7 +64,7 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     only === undefined,
   );
   if (only === undefined && !flags.quick)
-    context.process.stderr.write("Estimated duration of all parts: about an hour.\n");
+    context.process.stderr.write("Estimated duration of all parts: about 80 minutes.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   for (const name of chosen) {
