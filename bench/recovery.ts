@@ -21,6 +21,8 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { inTurns } from "./harness/take-turns.ts";
 import { type WarmUp, warmUp } from "./harness/warm-up.ts";
 import { demoOf } from "./harness/workloads.ts";
+import { openLoopFigures } from "./regions/region-figures.ts";
+import { advisedScale } from "./regions/regions.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row, Spread, Summary } from "./report/series.ts";
@@ -32,6 +34,7 @@ export type RecoveryFlags = CommonFlags & {
   readonly threads?: number;
   readonly fault?: readonly Fault[];
   readonly warmUp?: number;
+  readonly regions?: string;
 };
 
 const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
@@ -81,9 +84,11 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   if (faults.some(isAudited)) requireWholeLog(session);
   const hasGradual = faults.some((fault) => faultKinds[fault].isGradual);
   const isKillOnly = faults.join() === "kill";
+  // Between regions, the timeouts are longer.
+  const moreSeconds = flags.quick ? 0 : base.secondsAfter * (advisedScale(session.regions) - 1);
   const times = {
     secondsBefore: base.secondsBefore,
-    secondsAfter: hasGradual && !flags.quick ? secondsAfterGradual : base.secondsAfter,
+    secondsAfter: moreSeconds + (hasGradual && !flags.quick ? secondsAfterGradual : base.secondsAfter),
   };
   const usual = flags.quick ? shortWarmUp : "steady";
   const extent = flags.warmUp === undefined ? usual : { seconds: flags.warmUp };
@@ -94,6 +99,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     rate,
     runs,
     fault: faults,
+    ...(session.regions && { keys: session.regions.names.length }),
     ...times,
     binMs,
     ...(flags.warmUp !== undefined && { warmUpSeconds: flags.warmUp }),
@@ -108,7 +114,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
   await inTurns(variants, runs, session, async ({ name, fault }, run) => {
     const plan: FaultPlan = { ...flags, ...times, name, extent, kind: faultKinds[fault], hasAudit: isAudited(fault) };
-    const { loop, faultMs, ended } = await loadWithFault(plan, session);
+    const { loop, faultMs, ended, regional } = await loadWithFault(plan, session);
     const recovery = recoveryOf(loop.answers, faultMs);
     if (recovery === undefined) throw new Error(`run ${run}: no command was due after the fault; use a higher --rate`);
     for (const bin of [
@@ -121,7 +127,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     const own = isOfLeader
       ? gapFigures(recovery, isKillOnly ? "kill" : "fault")
       : [rateFigure(loop, faultMs, times.secondsAfter)];
-    const figures: Figure[] = [...own, [waitMetric, "ms", recovery.longestMs], ...ended.figures];
+    const figures: Figure[] = [...own, [waitMetric, "ms", recovery.longestMs], ...ended.figures, ...regional];
     for (const [metric, unit, value] of figures)
       rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
     if (fault === "slow" && ended.moments.replaced === undefined)
@@ -167,12 +173,22 @@ type FaultPlan = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
 };
 
 /** `faultMs` counts from the start of the loop. */
-type Loaded = { readonly loop: OpenLoop; readonly faultMs: number; readonly ended: EndedFault };
+type Loaded = {
+  readonly loop: OpenLoop;
+  readonly faultMs: number;
+  readonly ended: EndedFault;
+  readonly regional: readonly Figure[];
+};
 
 /** Starts a cluster, and begins a fault under a steady load. */
 export async function loadWithFault(plan: FaultPlan, session: Session): Promise<Loaded> {
   const { nodes, rate, threads, secondsBefore, secondsAfter, kind, name = "", extent = shortWarmUp } = plan;
-  const use = { workload: demoOf(1), ...(threads && { threads }) };
+  const { regions } = session;
+  const scale = advisedScale(regions);
+  const use = {
+    workload: regions ? { ...demoOf(regions.names.length), regions } : demoOf(1),
+    ...(threads && { threads }),
+  };
   await using faulty = await startFaultyCluster(kind, { label: name, nodes, set: session.set }, use, session);
   const { cluster } = faulty;
   const { driver, signal } = cluster;
@@ -180,6 +196,7 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
   const record = session.journal.clusters.at(-1);
   await warmUp(cluster, { name, floods: warmUpFloods, extent }, session);
   const { begin, audit } = await faulty.prepareRun();
+  const leader = await cluster.leader();
   // Finding the leader can take seconds on a busy machine. The load lasts `secondsAfter` from the actual fault.
   let loadEnd = (): number => performance.now() + secondsAfter * 1000;
   const inject = async (): Promise<BegunFault> => {
@@ -190,7 +207,9 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
       const begun = await begin();
       const plannedEnd = begun.at + secondsAfter * 1000;
       loadEnd = () =>
-        begun.isSettled() ? plannedEnd : Math.min(performance.now() + afterSettlingMs, plannedEnd + settleMsMax);
+        begun.isSettled()
+          ? plannedEnd
+          : Math.min(performance.now() + afterSettlingMs, plannedEnd + scale * settleMsMax);
       return begun;
     } catch (error) {
       // After a failure, the loop must end too.
@@ -204,14 +223,16 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
       rate,
       seconds: secondsBefore + secondsAfter,
       lastsUntil: () => loadEnd(),
-      drainSeconds,
+      drainSeconds: scale * drainSeconds,
       signal,
     }),
   ]);
-  if (loop.answers.length < loop.sent) throw new Error(errorOf(loop));
+  if (loop.answers.length < loop.sent) throw new Error(errorOf(loop, scale * drainSeconds));
   const ended = await fault.end();
   if (plan.hasAudit) await audit(loop.sent, ended);
-  return { loop, faultMs: ended.beganAt - loop.startedAt, ended };
+  const faultMs = ended.beganAt - loop.startedAt;
+  const calm = loop.answers.filter(({ answeredMs }) => answeredMs < faultMs);
+  return { loop, faultMs, ended, regional: regions ? openLoopFigures(regions, calm, { rate, nodes, leader }) : [] };
 }
 
 async function otherProgramsDuring({ cpuMs, signal }: BenchCluster, seconds: number): Promise<number> {
@@ -278,9 +299,9 @@ export function latencyRows(answers: readonly Answer[], faultMs: number, run: nu
   }));
 }
 
-function errorOf({ unanswered, refused }: OpenLoop): string {
+function errorOf({ unanswered, refused }: OpenLoop, waitedSeconds: number): string {
   if (refused > 0) return `${refused} commands were refused`;
-  return `${unanswered.length} commands had no answer ${drainSeconds} s after the last was sent`;
+  return `${unanswered.length} commands had no answer ${waitedSeconds} s after the last was sent`;
 }
 
 function pictures(file: RunFile): Picture[] {
@@ -319,7 +340,7 @@ function pictures(file: RunFile): Picture[] {
       ],
     };
   });
-  const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes; the slowest command of every ${settings.binMs} ms`;
+  const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes${settings.regions ? " in emulated regions" : ""}; the slowest command of every ${settings.binMs} ms`;
   const faults = waits.map(({ series }) => faultOf(series));
   const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
   const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";

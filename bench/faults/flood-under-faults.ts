@@ -84,10 +84,10 @@ export async function floodUnderFaults(
     await using faulty = await startFaultyCluster(faultKinds[fault], { ...variant, label: name }, use, session);
     await warmUp(faulty.cluster, { name, floods: [flood], extent: extents.warmUp }, session);
     const calmFlood = { ...flood, seconds: calmSeconds };
-    const calm = (await observe(faulty.cluster, calmFlood, name, session.journal)).commandsPerSecond;
+    const { commandsPerSecond: calm, regional } = await observe(faulty.cluster, calmFlood, name, session.journal);
     const measured = await floodWithFault(faulty, flood);
     const { totals, fromMs, toMs, ended } = measured;
-    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures])
+    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
       rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
     for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
       const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);

@@ -96,6 +96,8 @@ export type BenchCluster = AsyncDisposable & {
 };
 
 const leaderWithinMs = 120_000;
+/** Several election timeouts, before they are scaled. */
+const electionWithinMs = 10_000;
 
 /** Creates and starts a cluster, and waits for its leader; cleans up if that fails. */
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
@@ -302,7 +304,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
     cpuMs: async () =>
       (await Promise.all(alive().map(({ name, machine }) => machine.cpuMs(name)))).reduce((sum, ms) => sum + ms, 0),
     readings: () => Promise.all(alive().map(({ name, machine }) => machine.reading(name))),
-    leader: () => untilLed(statuses, signal),
+    leader: () => untilLed(statuses, signal, options),
     kill: (node, by) => {
       void end(node, by);
       return performance.now();
@@ -313,7 +315,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
       start(node, version);
       await untilStarted(at(nodes, node), signal);
       const seconds = (performance.now() - startedAt) / 1000;
-      await untilLed(statuses, signal);
+      await untilLed(statuses, signal, options);
       return seconds;
     },
     audit: (id, after) => end(id, "SIGTERM").then(() => at(nodes, id).machine.audit(at(nodes, id).name, after)),
@@ -334,14 +336,19 @@ async function untilStarted(
 }
 
 /** Waits for a leader that most nodes follow; nodes that do not answer yet are ignored. */
-async function untilLed(statuses: () => Promise<NodeStatus[]>, signal: AbortSignal): Promise<number> {
-  const deadline = performance.now() + leaderWithinMs;
+async function untilLed(
+  statuses: () => Promise<NodeStatus[]>,
+  signal: AbortSignal,
+  { networkScale = 1 }: BenchClusterOptions,
+): Promise<number> {
+  const withinMs = Math.max(leaderWithinMs, networkScale * electionWithinMs);
+  const deadline = performance.now() + withinMs;
   for (;;) {
     signal.throwIfAborted();
     const found = await statuses().then(leaderOf, () => undefined);
     if (found !== undefined) return found;
     if (performance.now() > deadline)
-      throw new Error(`no leader within ${leaderWithinMs / 1000} s; check that the nodes can reach each other`);
+      throw new Error(`no leader within ${withinMs / 1000} s; check that the nodes can reach each other`);
     await sleep(50);
   }
 }

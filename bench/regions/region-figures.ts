@@ -6,6 +6,7 @@ import {
   percentileMs,
   recordMs,
 } from "../harness/hdr.ts";
+import type { Answer } from "../harness/open-loop.ts";
 import { leastLatencyMs, type Voters } from "./least-latency.ts";
 import { type Regions, regionOf } from "./regions.ts";
 
@@ -34,6 +35,18 @@ export function recordOfKey(latencies: RegionLatencies, key: number, ms: number)
 
 export function mergeRegionLatencies(all: readonly RegionLatencies[]): RegionLatencies {
   return (all[0] ?? []).map((_, region) => mergeHistograms(all.map((latencies) => latencies[region] ?? {})));
+}
+
+/** For an open loop that sends with one key in each region, while all nodes run. */
+export function openLoopFigures(
+  regions: Regions,
+  answers: readonly Answer[],
+  { rate, nodes, leader }: Omit<Voters, "running"> & { readonly rate: number },
+): Figure[] {
+  const latencies = createRegionLatencies(regions);
+  for (const { dueMs, answeredMs } of answers)
+    recordOfKey(latencies, Math.round((dueMs * rate) / 1000), answeredMs - dueMs);
+  return regionFigures(regions, latencies, { nodes, running: [...Array(nodes).keys()], leaders: [leader] });
 }
 
 /** `leaders` are those seen during the measurement. The least latency is that under the best of them, and is missing without any. */

@@ -24,11 +24,11 @@ export function isRegionFigure({ metric }: Summary, settings: Settings): boolean
   return namesOf(settings).some((region) => Object.values(regionMetrics(region)).includes(metric));
 }
 
-function measurementsOf({ benchmark, settings, summary }: RunFile): Measurement[] {
+function measurementsOf({ settings, summary }: RunFile): Measurement[] {
   const figures = summary
     .filter((figure) => isRegionFigure(figure, settings))
     .sort((a, b) => Number(a.x) - Number(b.x));
-  const when = benchmark === "recovery" ? "before the fault" : "";
+  const when = settings.fault === undefined ? "" : "before the fault";
   const groups = Map.groupBy(figures, ({ series, xName, x }) =>
     labelled(`${x.toLocaleString("en")} ${xName}`.trim(), series, when),
   );
@@ -74,9 +74,10 @@ export function regionPictures(file: RunFile): Picture[] {
     return { title, width: 560, height: 18 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
   });
   if (panels.length === 0) return [];
+  const rate = file.settings.rate === undefined ? "" : `${file.settings.rate} a second of `;
   const heading = {
     question: "How close is latency to what the distances allow?",
-    load: `${loadTitle(file.settings)}. Pale bars are the least that the round trips allow`,
+    load: `${rate}${loadTitle(file.settings)}. Pale bars are the least that the round trips allow`,
   };
   return [picture(`${file.benchmark}-regions`, file.setup, heading, panels, panels.length > 3 ? 2 : 1)];
 }

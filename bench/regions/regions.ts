@@ -26,7 +26,7 @@ export function delayMsBetween({ names, roundTripMs }: Regions, from: number, to
 const roundTripMsPerScale = 32;
 
 /** The `timeoutScale` that the manual advises for the longest round trip. */
-export function advisedScale({ roundTripMs }: Regions): number {
+export function advisedScale({ roundTripMs }: Regions = equalDelays(0)): number {
   const scale = Math.ceil(Math.max(...roundTripMs.flat()) / roundTripMsPerScale);
   return Math.min(timeoutScaleMax, Math.max(1, scale));
 }

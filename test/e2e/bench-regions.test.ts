@@ -25,6 +25,15 @@ test.serial("each key waits for the round trip of its own region, also on genera
   t.true(oneOf(rows, "p50 from home") < oneOf(rows, "p50 from far"));
 });
 
+test.serial("no command of a recovery is quicker than the round trips allow", async (t) => {
+  const folders = benchFolders(t);
+  const file = join(folders.temporary, "..", "regions.toml");
+  writeFileSync(file, "[roundTripMs]\neast = { west = 60 }");
+  const line = `recovery --runs 1 --rate 20 --warm-up 1 --regions ${file}`;
+  const { rows } = await measured(t, line, { folders, pictures: ["recovery", "recovery-regions"] });
+  for (const region of ["east", "west"]) t.true(oneOf(rows, `p50 over the least from ${region}`) >= 1, region);
+});
+
 const onLinux = threadsObstacle() === undefined ? test.serial : test.serial.skip;
 
 onLinux("a node reports the same processor times as /proc (needs Linux)", async (t) => {
