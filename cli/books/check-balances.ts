@@ -7,20 +7,14 @@ import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import { visible } from "../print-data.ts";
 import { isGone } from "../with-gateway.ts";
 import type { FileJob } from "./file-job.ts";
+import { settlingMs } from "./limits.ts";
 import { postingsOfAccount } from "./look-up.ts";
-import {
-  amountOf,
-  type BankMatch,
-  type BookLine,
-  findMirrored,
-  hasSameReference,
-  isRepeatedFile,
-  isStanding,
-} from "./match-bank.ts";
+import { amountOf, type BankMatch, type BookLine, findMirrored, isRepeatedFile, isStanding } from "./match-bank.ts";
 import { legsKey } from "./references.ts";
 import type { RunningBalance } from "./sheet/bank-rows.ts";
 import { addMistake, quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
+import { skippedAtEdge } from "./warn-of-guesses.ts";
 
 /** At the end of a day. `extra` are that day's lines in the book that the file lacks. */
 type DayEnd = {
@@ -30,8 +24,6 @@ type DayEnd = {
   readonly extra: readonly BookLine[];
 };
 
-/** A guess at how long a bank takes to settle a provisional payment. */
-const settlingMs = 7 * 86_400_000;
 const yearMs = 366 * 86_400_000;
 
 /** Adds a mistake to the job, or says how far the balances could be checked. True if they show that the paired rows are in the book. */
@@ -67,8 +59,8 @@ function say({ session }: FileJob, text: string): void {
 
 /** Equal figures prove less if the import had to turn a sign or to leave out a line to get them. */
 function describeAgreement(job: FileJob, match: BankMatch, balance: RunningBalance, ends: readonly DayEnd[]): string {
-  const { checked, plan } = job;
-  const { account, lines, opening } = match;
+  const { checked } = job;
+  const { account, lines } = match;
   if (balance.isTurned)
     return `The file's balances fit ${account} only with the opposite sign, as a card's debt does. Check the direction of one payment.`;
   const counted = new Set(ends.flatMap(({ extra }) => extra));
@@ -76,20 +68,8 @@ function describeAgreement(job: FileJob, match: BankMatch, balance: RunningBalan
   const advice = `Compare ${account} with the bank's latest balance.`;
   if (leftOut !== undefined)
     return `The file's balances fit ${account} only without ${quoted(leftOut.posting.ref)}, which may be from later on ${checked.lastDay}. ${advice}`;
-  // If the file ends within a day, an equal line of that day may be a later payment. Only the bank's later balances would show it.
-  const skipped = lines.find(
-    ({ row, posting }) =>
-      row?.day === checked.lastDay && !(checked.hasIdentifiers && hasSameReference(checked, row, posting)),
-  );
-  const atEnd =
-    opening +
-    sumOf(
-      job,
-      lines.map(({ amount }) => amount),
-    );
-  const fillsGap = match.matched.size < match.rows.length && (plan.before.get(account) ?? 0n) !== atEnd;
-  if (skipped?.row !== undefined && fillsGap)
-    return `warning: line ${skipped.row.line} is taken for the book's ${quoted(skipped.posting.ref)}, but may be another payment if the file ends within that day. ${advice}`;
+  if (skippedAtEdge(checked, match, "last").length > 0)
+    return `The file's balances fit ${account}, but cannot show whether the file has all of ${checked.lastDay}.`;
   return `With these rows, ${account} agrees with the file's balances.`;
 }
 

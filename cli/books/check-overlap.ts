@@ -64,7 +64,7 @@ function isPaired(line: BookLine): line is BookLine & { row: CheckedPosting } {
 
 /** With the reason for each. */
 function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair[]): ReadonlyMap<Pair, string> {
-  const lacking = match.lines.filter((line) => !isPaired(line) && isStanding(line) && mayBeImported(match, line));
+  const lacking = findLacking(checked, match, pairs);
   const lackingByDay = Map.groupBy(lacking, ({ posting }) => posting.day);
   const hasSameText = ({ isSameReference, row, posting }: Pair): boolean =>
     isSameReference || (row.memo !== "" && row.memo === posting.memo);
@@ -94,6 +94,16 @@ function findDoubts(checked: CheckedFile, match: BankMatch, pairs: readonly Pair
     if (reason !== undefined) doubts.set(pair, reason);
   }
   return doubts;
+}
+
+/** The lines that the file lacks, although they may have come from the same export as a paired one. */
+function findLacking(checked: CheckedFile, match: BankMatch, pairs: readonly Pair[]): readonly BookLine[] {
+  const lacking = match.lines.filter((line) => !isPaired(line) && isStanding(line) && mayBeImported(match, line));
+  const hasDerivedReference = ({ posting }: BookLine): boolean => isDerived(withoutRevision(posting.ref));
+  const areAllDerived =
+    checked.references === "made" &&
+    pairs.every((pair) => !pair.isImported || (pair.isSameReference && hasDerivedReference(pair)));
+  return areAllDerived ? lacking.filter(hasDerivedReference) : lacking;
 }
 
 /** The days whose lines have the order of their rows. A fare that the bank has posted later stands elsewhere than the book's equal one. */

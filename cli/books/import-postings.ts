@@ -25,6 +25,7 @@ import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 import { cannotCompare, openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
+import { warnOfGuesses } from "./warn-of-guesses.ts";
 
 export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
 
@@ -184,6 +185,7 @@ async function checkBank(
     if (!allowRepeats) await checkOuterRows(job, match);
     const isProven = job.mistakes.count === 0 && (await checkBalances(job, match, allowSimilar));
     if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix);
+    if (job.mistakes.count === 0) warnOfGuesses(job, match, isProven);
     return match;
   } catch (error) {
     if (!isGone(error)) throw error;

@@ -2,7 +2,7 @@
  * Pairs the rows of a bank's export with the book's lines that may be the same payments. `check-overlap.ts` decides whether that is shown.
  *
  * Rule  a row is paired by its day and the bank's own leg, since people edit all else
- * Rule  equal amounts under different identifiers are different payments
+ * Rule  equal amounts under different identifiers are different payments, unless the file overlaps the book and lacks the older identifier
  * Rule  each leg in the book stands for at most one row, so equal payments are counted
  */
 import { readAmount } from "../../sdk/decimals.ts";
@@ -29,6 +29,7 @@ export type BankMatch = {
   /** The account's balance before the file's first day, and its lines on the file's days. */
   readonly opening: bigint;
   readonly lines: readonly BookLine[];
+  readonly byHand: ReadonlySet<BookLine>;
   /** By the row's line in the file. */
   readonly matched: Map<number, BookLine>;
   /** The lines that equal a row, but have an identifier of their own. */
@@ -55,8 +56,34 @@ export function hasSameReference(checked: CheckedFile, row: CheckedPosting, post
 }
 
 /** A bank's import posts two legs, with the account's own first. The book does not record more about a posting's origin. */
-export function mayBeImported({ account }: BankMatch, { posting: { legs, reverses } }: BookLine): boolean {
+function hasImportedLegs({ account }: BankMatch, { posting: { legs, reverses } }: BookLine): boolean {
   return reverses === null && legs.length === 2 && legs[0]?.account === account;
+}
+
+export function mayBeImported(match: BankMatch, line: BookLine): boolean {
+  return hasImportedLegs(match, line) && !match.byHand.has(line);
+}
+
+/** A word, and then words or short numbers, such as OPEN or CHQ-7. */
+const typedReference = /^(\p{L}+)(?:[-_./# ]+(?:\p{L}+|\d{1,4}))*$/u;
+
+/** The lines that have neither the counterpart nor the kind of reference that an import of such a file gives. */
+function findPostedByHand(
+  checked: CheckedFile,
+  rows: readonly CheckedPosting[],
+  lines: readonly BookLine[],
+): Set<BookLine> {
+  const hasFreeText = checked.references !== "made" && !checked.hasIdentifiers;
+  // Such a file can give any reference and any counterpart.
+  if (hasFreeText && rows.some(({ legs }) => legs[1]?.account !== checked.counterpart)) return new Set();
+  const firstWordOf = (ref: string): string | undefined => typedReference.exec(withoutRevision(ref))?.[1];
+  const ownWords = new Set(rows.map(({ ref }) => firstWordOf(ref)));
+  return new Set(
+    lines.filter(({ posting: { ref, legs } }) => {
+      const word = firstWordOf(ref);
+      return word !== undefined && !ownWords.has(word) && legs[1]?.account !== checked.counterpart;
+    }),
+  );
 }
 
 export function countAmounts(lines: readonly BookLine[]): number {
@@ -80,10 +107,13 @@ export function isStanding({ posting, fate }: BookLine): boolean {
 /** With `needsReference`, a posting under another reference is another payment. Rejects with `gone` if the gateway lacks lines of these days. */
 export async function matchBank(job: FileJob, account: string, needsReference: boolean): Promise<BankMatch> {
   const rows = [...job.staging.postings()];
+  const { opening, lines } = await readLines(job, account);
   const match: BankMatch = {
     account,
     rows,
-    ...(await readLines(job, account)),
+    opening,
+    lines,
+    byHand: findPostedByHand(job.checked, rows, lines),
     matched: new Map(),
     distinct: new Set(),
     contested: new Set(),
@@ -160,15 +190,8 @@ function findOtherIdentifiers(checked: CheckedFile, match: BankMatch, lines: rea
   );
   const alike = others.filter((line) => equalRows(line).some(({ memo }) => memo === line.posting.memo));
   const mayBeRenumbered = countAmounts(alike) >= beyondChance && others.length === named.length;
-  // If rows of this file were imported after the line, an earlier version may have skipped the equal row, rightly or not.
-  const known = [...match.matched.values()].map(({ posting }) => posting);
-  const lastIndex = known.reduce((last, { index }) => Math.max(last, index), 0);
-  const lastDay = known.reduce((last, { day }) => (day > last ? day : last), "");
-  const mayBeRepeated = open.length <= others.length;
-  for (const line of others) {
-    const mayBeSkipped = line.posting.index < lastIndex && (mayBeRepeated || line.posting.day <= lastDay);
-    (mayBeRenumbered || mayBeSkipped ? match.contested : match.distinct).add(line);
-  }
+  // A file that overlaps the book should have these lines too. A bank may change an identifier when it books a pending payment.
+  for (const line of others) (mayBeRenumbered || match.matched.size > 0 ? match.contested : match.distinct).add(line);
   if (checked.hasIdentifiers) for (const line of named) if (!match.distinct.has(line)) match.contested.add(line);
 }
 
@@ -193,7 +216,7 @@ export function findMirrored(match: BankMatch): BookLine | undefined {
   }));
   const matched = new Map<number, BookLine>();
   pair({ ...match, matched }, opposite, () => "");
-  const lacksNone = opposite.every((line) => line.row !== undefined || !mayBeImported(match, line));
+  const lacksNone = opposite.every((line) => line.row !== undefined || !hasImportedLegs(match, line));
   const isWhole = matched.size > 1 && matched.size === match.rows.length;
   const overlaps = lacksNone || isWhole || countAmounts([...matched.values()]) >= beyondChance;
   return overlaps && matched.size > match.matched.size

@@ -307,3 +307,164 @@ test.serial("statements of two cards, cut by days of posting that lag, leave the
   await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
   t.true(seen.stops > 0 && seen.overlaps > 0, "the histories have both doubts and overlaps");
 });
+
+const settled = ["a91f03,@10,Salary,2000", "b27c44,@11,Rent,-800", "c3d9e0,@12,Grocer,-54.10"];
+const pending = "e10a77,@14,Airline,-189";
+
+test.serial("a changed identifier stops the import, unless the file also has the old one", async (t) => {
+  const book = await openBook();
+  const load = (rows) => book.load([ids, ...rows].join("|"), ...bank);
+  await load([...settled, pending]);
+  const booked = [...settled, "f58e21,@14,Airline,-189", "0d44b1,@17,Fuel,-60"];
+  for (const rows of [booked, booked.toReversed(), booked.with(2, "77aa01,@12,Market,-54.10")]) {
+    const { code, stderr } = await load(rows);
+    t.regex(stderr, /"e10a77", but the import cannot tell/);
+    t.deepEqual([code, await book.balance()], [2, 956.9]);
+  }
+  t.deepEqual([(await load(booked.toSpliced(3, 1))).code, await book.balance()], [0, 896.9]);
+  t.deepEqual([(await load([...booked, pending])).code, await book.balance()], [0, 707.9]);
+});
+
+test.serial("a row is named if both its identifier and its day may have changed", async (t) => {
+  const book = await openBook();
+  await book.load([ids, ...settled, pending].join("|"), ...bank);
+  for (const [day, isNamed] of [
+    [15, true],
+    [21, true],
+    [22, false],
+  ]) {
+    const { stderr } = await book.load([ids, ...settled, `f58e21,@${day},Airline,-189`].join("|"), ...bank, "--check");
+    t.is(/warning: line 5 counts as new, but may be the book's "e10a77"/.test(stderr), isNamed, stderr);
+  }
+});
+
+const month = ["@03,Fuel,-40", "@18,Tea,-3", "@20,Soap,-5"];
+const firstRows = (count) => [plain, ...month.slice(0, count)].join("|");
+const rent = `${ids}|881200,@03,Fuel,-40|881201,@14,Landlord,-800|881202,@18,Tea,-3`;
+
+for (const [balance, opening, posting, ...exports] of [
+  [957, "@03", undefined, firstRows(1), firstRows(2)],
+  [752, "2025-02-28", ["@10", "CHQ-7", "Bank=-200", "Repairs=200"], firstRows(2), firstRows(3)],
+  [752, "2025-02-28", ["@10", "100207", "Bank=-200", "Unsorted=200"], firstRows(2), firstRows(3)],
+  [157, "2025-02-28", ["@14", "RENT-3", "Bank=-800", "Rent=800", "--memo", "March rent"], rent],
+]) {
+  test.serial(`a posting by hand stops no ordinary import: ${posting?.[1] ?? "OPEN"}`, async (t) => {
+    const book = await openBook();
+    await book.post(opening, "OPEN", "Bank=1000", "Equity=-1000");
+    if (posting !== undefined) await book.post(...posting);
+    for (const text of exports) t.like(await book.load(text, ...bank), { code: 0 });
+    t.is(await book.balance(), balance);
+  });
+}
+
+test.serial("an import with another counterpart is not taken for postings by hand", async (t) => {
+  for (const name of ["dated", "letters", "terminal"]) {
+    const book = await openBook();
+    await book.load(files[`${name}-1`], "--account", "Bank", "--counterpart", "Sales");
+    t.like(await book.load(files[`${name}-2`], ...bank), { code: 2 });
+  }
+});
+
+/** Five days, each with a purchase and up to two equal fares. */
+const week = fc
+  .array(fc.record({ fares: fc.constantFrom(2, 2, 1, 0), position: fc.nat(2) }), { minLength: 5, maxLength: 5 })
+  .map((days) => {
+    let balance = 1000;
+    return days.flatMap(({ fares, position }, day) =>
+      Array(fares)
+        .fill(["Metro", -3])
+        .toSpliced(position, 0, [`Shop ${day}`, -20.5 - day])
+        .map(([text, amount], n) => {
+          balance += amount;
+          return { id: `7${day}a${n}`, day, text, amount, balance };
+        }),
+    );
+  });
+const forms = ["Unread,Date,Description,Amount", "Unread,Date,Description,Amount,Balance", ids];
+const sumOf = (rows) => rows.reduce((total, { amount }) => total + amount, 0);
+
+function loadRows(book, titles, rows) {
+  const cells = rows.map(({ id, day, text, amount, balance }) => [id, `@1${day}`, text, amount, balance]);
+  const lines = cells.map((row) => row.slice(0, titles.split(",").length).join());
+  return book.load([titles, ...lines].join("|"), ...bank, "--allow-repeats");
+}
+
+test.serial("growing exports among postings by hand stop exactly if an identifier has changed", async (t) => {
+  const step = fc.record({
+    back: fc.nat(2),
+    isRebooked: fc.boolean(),
+    isByHand: fc.boolean(),
+    isNewestFirst: fc.boolean(),
+  });
+  let stops = 0;
+  const holds = fc.asyncProperty(week, fc.array(step, { minLength: 5, maxLength: 5 }), async (history, steps) => {
+    for (const titles of forms) {
+      const book = await openBook();
+      const truth = structuredClone(history);
+      await book.post("@10", "OPEN", "Bank=1000", "Equity=-1000");
+      // Balances would show that the bank lacks this cheque.
+      const cheque = titles.endsWith("Balance") ? 0 : 200;
+      if (cheque > 0) await book.post("@12", "CHQ-7", `Bank=-${cheque}`, `Repairs=${cheque}`);
+      for (const [day, { back, isRebooked, isByHand, isNewestFirst }] of steps.entries()) {
+        const part = truth.filter((row) => day - back <= row.day && row.day <= day);
+        const purchase = part.findLast(({ text }) => text !== "Metro");
+        purchase.isByHand = isByHand;
+        if (isByHand)
+          await book.post(`@1${day}`, `BILL-${day}`, `Bank=${purchase.amount}`, `Goods=${-purchase.amount}`);
+        const shared = part.filter((row) => row.day < day && !row.isByHand && !row.isChanged);
+        const rebooked = shared.findLast(({ text }) => text !== "Metro");
+        if (titles === ids && isRebooked && rebooked && shared.length > 1)
+          Object.assign(rebooked, { id: `9${day}f`, isChanged: true });
+        // Without a shared identifier, nothing distinguishes a changed one from a second payment.
+        const rows = part.filter((row) => shared.length > 0 || !row.isChanged);
+        if (isNewestFirst) rows.reverse();
+        let ended = await loadRows(book, titles, rows);
+        if (rows.some((row) => row.isChanged)) {
+          stops++;
+          t.is(ended.code, 2);
+          ended = await loadRows(
+            book,
+            titles,
+            rows.filter((row) => !row.isChanged),
+          );
+        }
+        const balance = 1000 - cheque + sumOf(truth.filter((row) => row.day <= day));
+        t.deepEqual([ended.code, await book.balance()], [0, balance], `${titles}\n${ended.stderr}`);
+      }
+    }
+  });
+  await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
+  t.true(stops > 0, "the histories have changed identifiers");
+});
+
+test.serial(
+  "pages in either order lose no fare unnamed, and stop only if they are cut between equal fares",
+  async (t) => {
+    let lost = 0;
+    const holds = fc.asyncProperty(
+      week,
+      fc.integer({ min: 3, max: 5 }),
+      fc.boolean(),
+      async (truth, size, isNewestFirst) => {
+        const rows = isNewestFirst ? truth.toReversed() : truth;
+        for (const titles of forms) {
+          const book = await bookWithOpening();
+          for (let at = 0; at < rows.length; at += size) {
+            const page = rows.slice(at, at + size);
+            const hasTwin = (row) =>
+              titles !== ids && rows.slice(0, at).some(({ day, amount }) => day === row.day && amount === row.amount);
+            const before = await book.balance();
+            const { code, stderr } = await loadRows(book, titles, page);
+            const named = [...stderr.matchAll(/warning: line (\d+) is taken/g)].map(([, line]) => page[line - 2]);
+            lost += named.length;
+            t.true(code === 0 || page.some(hasTwin), `${titles}\n${stderr}`);
+            t.is(await book.balance(), code === 0 ? before + sumOf(page) - sumOf(named) : before, stderr);
+            if (code !== 0) break;
+          }
+        }
+      },
+    );
+    await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
+    t.true(lost > 0, "some pages end between equal fares");
+  },
+);
