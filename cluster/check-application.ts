@@ -8,12 +8,19 @@
 import { isDeepStrictEqual } from "node:util";
 import { loadApplication } from "../config/files/application-file.ts";
 import { type ApplicationResult, type CreateApplication, startApplication } from "../state-machine/application.ts";
+import { randomnessWarning } from "../wire/application-version.ts";
 import type { Checked } from "../wire/types.ts";
 import { type Call, flawInOtherSurroundings } from "./check-surroundings.ts";
 import { watchClockAndRandomness, watchLocale } from "./replica/watch-globals.ts";
 
 type Payload = string | Uint8Array;
-type Run = { place: string; impure?: string; readonly calls: Call[]; readonly snapshot: Uint8Array | undefined };
+type Run = {
+  place: string;
+  impure?: string;
+  random?: { readonly place: string; readonly name: string };
+  readonly calls: Call[];
+  readonly snapshot: Uint8Array | undefined;
+};
 
 const firstTime = Date.UTC(2030, 0, 1);
 
@@ -21,14 +28,14 @@ const firstTime = Date.UTC(2030, 0, 1);
  * Runs the commands twice: straight through, and with a restart from a snapshot after each. Both runs answer all `questions` after each
  * command. Returns the commands' results, or names the first difference. Commands are from client 0, one second apart, from index 1 on.
  * Further runs, in processes of their own, have other time zones and locales. With `snapshot`, such as an earlier version's, all runs begin
- * with that state.
+ * with that state. Random numbers from `crypto` only add to `warnings`, if all runs agree.
  */
 export async function checkApplication(
   file: string,
   commands: readonly Payload[],
   questions: readonly Payload[] = [],
   { snapshot }: { readonly snapshot?: Uint8Array } = {},
-): Promise<Checked<readonly ApplicationResult[]>> {
+): Promise<Checked<readonly ApplicationResult[]> & { readonly warnings?: readonly string[] }> {
   const payloads = structuredClone([commands, questions] as const);
   const run: Run = { place: "create", calls: [], snapshot: snapshot && new Uint8Array(snapshot) };
   // Two copies of the module, as on two nodes: they share no variables, and each runs its own top level.
@@ -38,9 +45,16 @@ export async function checkApplication(
   try {
     const value = runTwice(run, [one.value.create, other.value.create], ...payloads);
     const reason = run.impure ?? flawInOtherSurroundings(one.value.bytes, run.snapshot, run.calls);
-    return reason === undefined ? { ok: true, value } : { ok: false, reason };
+    if (reason !== undefined) return { ok: false, reason };
+    if (run.random === undefined) return { ok: true, value };
+    const warning = `${run.random.place}: ${randomnessWarning(run.random.name)}`;
+    return { ok: true, value, warnings: [warning] };
   } catch (error) {
-    return { ok: false, reason: run.impure ?? `${run.place}: ${error instanceof Error ? error.message : error}` };
+    const suspect = run.random ? `${run.random.place}: calls ${run.random.name}, which may be the cause of this: ` : "";
+    return {
+      ok: false,
+      reason: run.impure ?? `${suspect}${run.place}: ${error instanceof Error ? error.message : error}`,
+    };
   }
 }
 
@@ -51,7 +65,8 @@ function runTwice(
   questions: readonly Payload[],
 ): ApplicationResult[] {
   using _clock = watchClockAndRandomness((name) => {
-    run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
+    if (name.startsWith("crypto.")) run.random ??= { place: run.place, name };
+    else run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
   });
   using _locale = watchLocale((name) => {
     run.impure ??= `${run.place}: calls ${name}, which depends on the locale; compare with < instead`;

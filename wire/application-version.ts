@@ -5,6 +5,7 @@
  *   "juno/application HASH NONCE"   the node that is asked tries this version on its state, once for each nonce
  *
  * If the nonce ends with `stepsWanted`, " FROM:TO" follows "passed" for each step. Nodes of Juno 0.6 add nothing.
+ * ":CALL" follows a step that has drawn random numbers. Juno 0.7 ignores that.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Change, decodeChange } from "./change.ts";
@@ -25,18 +26,23 @@ export const trialAnswers = {
 
 export const stepsWanted = "-steps";
 
-/** Hashes of the snapshot that a migration has read, and of those that it has written. */
-export type TriedStep = { readonly from: string; readonly to: string };
+/** Hashes of the snapshot that a migration has read, and of those that it has written. `random` names a call for random numbers. */
+export type TriedStep = { readonly from: string; readonly to: string; readonly random?: string };
 
 export function passedAnswer(steps: readonly TriedStep[]): string {
-  return [trialAnswers.passed, ...steps.map(({ from, to }) => `${from}:${to}`)].join(" ");
+  return [
+    trialAnswers.passed,
+    ...steps.map(({ from, to, random }) => `${from}:${to}${random ? `:${random}` : ""}`),
+  ].join(" ");
 }
 
 /** Undefined unless the trial has passed. The step from the present state comes first. */
 export function stepsIn(answer: string): readonly TriedStep[] | undefined {
   const [word, ...steps] = answer.split(" ");
   if (word !== trialAnswers.passed) return undefined;
-  return steps.map((step) => step.split(":")).map(([from = "", to = ""]) => ({ from, to }));
+  return steps
+    .map((step) => step.split(":"))
+    .map(([from = "", to = "", random]) => ({ from, to, ...(random && { random }) }));
 }
 
 export function versionOf({ steps }: Change): string | undefined {
@@ -57,4 +63,8 @@ export function versionIn(client: number, payload: Uint8Array): string | undefin
 export function versionAt(entries: Entries, row: number): string | undefined {
   const client = entries.clients[row] ?? 0;
   return isChanger(client) ? versionIn(client, payloadAt(entries, row)) : undefined;
+}
+
+export function randomnessWarning(call: string): string {
+  return `calls ${call}, which differs between nodes. The snapshots were equal; make sure that no result or state ever depends on it`;
 }

@@ -32,7 +32,7 @@ import { type Checked, sameBytes, textOfBytes } from "../../wire/types.ts";
 import { stuckMs } from "../http/limits.ts";
 import type { HungQueries } from "./hung-queries.ts";
 import { isLimitDue, type Sampling, TimedOut, withTimeLimit } from "./time-limit.ts";
-import { watchClockAndRandomness } from "./watch-globals.ts";
+import { isRandom, watchClockAndRandomness, withSkewedRandom } from "./watch-globals.ts";
 
 /** Versions are named by their SHA-256 in hex. */
 export type HostedApplication = {
@@ -189,17 +189,22 @@ function hasSnapshot(application: Application, hash: string): boolean {
 function tryStep({ create }: ApplicationModule, snapshot: () => Uint8Array): Checked<TriedStep> {
   try {
     const before = snapshot();
-    let impure: string | undefined;
-    using _watching = watchClockAndRandomness((name) => {
-      impure ??= name;
-    });
-    const migrated = startApplication(create, before).snapshot();
-    const isRepeatable = sameBytes(migrated, startApplication(create, before).snapshot());
-    const restored = startApplication(create, migrated).snapshot();
+    const calls = new Set<string>();
+    using _watching = watchClockAndRandomness((name) => calls.add(name));
+    const step = (side: "low" | "high", state: Uint8Array): Uint8Array =>
+      withSkewedRandom(side, () => startApplication(create, state).snapshot());
+    const migrated = step("low", before);
+    const again = step("high", before);
+    const restored = step("low", migrated);
+    const isRepeatable =
+      sameBytes(migrated, again) && (calls.size === 0 || sameBytes(restored, step("high", migrated)));
+    const random = calls.values().find(isRandom);
+    const impure = calls.values().find((name) => !isRandom(name) || !isRepeatable);
     if (impure !== undefined) return { ok: false, reason: `it calls ${impure}, which differs between nodes` };
     if (!isRepeatable) return { ok: false, reason: "two runs of its migration give different snapshots" };
     const from = createHash("sha256").update(before).digest("hex");
-    return { ok: true, value: { from, to: createHash("sha256").update(migrated).update(restored).digest("hex") } };
+    const to = createHash("sha256").update(migrated).update(restored).digest("hex");
+    return { ok: true, value: { from, to, ...(random && { random }) } };
   } catch (error) {
     return { ok: false, reason: described(error).toWellFormed() };
   }

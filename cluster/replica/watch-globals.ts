@@ -7,6 +7,22 @@ type OnCall = (name: string) => void;
 
 const temporalClocks = ["instant", "plainDateISO", "plainDateTimeISO", "plainTimeISO", "zonedDateTimeISO"];
 
+/** Whether a reported call draws random numbers. Such a call may only name a scratch file, and comparing two runs shows if it does more. */
+export function isRandom(name: string): boolean {
+  return name === "Math.random()" || name.startsWith("crypto.");
+}
+
+/** Confines `Math.random()` to its lowest or highest hundredth, so that two runs take different sides of a coin. */
+export function withSkewedRandom<T>(side: "low" | "high", run: () => T): T {
+  const { random } = Math;
+  Math.random = () => (side === "low" ? 0 : 0.99) + random() / 100;
+  try {
+    return run();
+  } finally {
+    Math.random = random;
+  }
+}
+
 export function watchClockAndRandomness(onCall: OnCall): Disposable {
   const restoring = new DisposableStack();
   const watch = (owner: object, key: string, name: string): void =>

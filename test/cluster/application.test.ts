@@ -270,11 +270,18 @@ test("the check can begin with another version's state", async (t) => {
   t.is(must(await checkApplication(fileWith(t, migrating("1")), ["a"], [], { snapshot }))[0].text, "7");
   for (const [byte, expected] of [
     ["Date.now() && 1", /^create: calls Date.now\(\)/],
-    ["crypto.randomUUID().length", /^create: calls crypto.randomUUID\(\)/],
+    ["...Buffer.from(crypto.randomUUID())", /^create: calls crypto.randomUUID\(\)/],
     ["new Date(0).getHours()", /^create: depends on the time zone/],
     ...("Temporal" in globalThis ? [["Temporal.Now.plainDateISO('UTC').day", /^create: calls Temporal.Now/]] : []),
   ])
     t.regex(reasonOf(await checkApplication(fileWith(t, migrating(byte)), [], [], { snapshot })), expected);
+});
+
+test("the check only warns of a random name that leaves no trace", async (t) => {
+  const file = fileWith(t, migrating("crypto.randomUUID().length"));
+  const { ok, warnings } = await checkApplication(file, ["a"], [], { snapshot: Uint8Array.of(7) });
+  t.true(ok);
+  t.regex(String(warnings), /^create: calls crypto.randomUUID\(\)/);
 });
 
 test("a trial keeps the state of a version that has it outside of create", (t) => {

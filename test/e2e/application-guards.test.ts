@@ -37,8 +37,14 @@ test.serial("the trial refuses a migration that reads the clock, randomness or i
   t.regex(await upgrade(2, "crypto.randomUUID()"), /it calls crypto.randomUUID\(\)/);
   t.regex(await upgrade(2, "randomBytes(16).join()"), /two runs of its migration give different snapshots/);
   t.regex(await upgrade(2, "state.count && process.pid"), /node1 turns the same state into other bytes than node0/);
+  t.regex(await upgrade(2, "Math.random() < 0.9"), /it calls Math.random\(\)/);
   t.notRegex(await upgrade(0, "state.count"), /full comparison/);
   t.is((await ledger.send("add")).text, "2");
+  t.regex(
+    await upgrade(0, "0; const scratch = crypto.randomUUID()"),
+    /warning: the new version calls crypto.randomUUID/,
+  );
+  t.is((await ledger.send("add")).text, "3");
 });
 
 test.serial("an endless SQL query is refused after one restart", async (t) => {

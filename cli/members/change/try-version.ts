@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { commandLine } from "../../../config/juno-command.ts";
 import {
+  randomnessWarning,
   stepsIn,
   stepsWanted,
   type TriedStep,
@@ -67,6 +68,9 @@ export async function passesTrial(context: Context, flags: Flags, opened: Opened
       );
     break;
   }
+  const random = passed.flatMap(({ steps }) => steps).find((step) => step.random)?.random;
+  if (!hasRisk && random !== undefined)
+    context.process.stderr.write(`warning: the new version ${visible(randomnessWarning(random))}\n`);
   const states = new Set(passed.map(({ steps }) => steps[0]?.from));
   if (!hasRisk && passed.length > 1 && (states.size > 1 || states.has(undefined)))
     context.process.stderr.write(uncompared);
