@@ -4,7 +4,7 @@ import { isSurrogate, utf8Size } from "./codec/utf8.ts";
 import { fault } from "./fault.ts";
 import { PartCache } from "./part-cache.ts";
 import { bytesOf, compareInt } from "./primitives/integer.ts";
-import type { Bytes, Data, Dictionary, List, Rat, Value } from "./value.ts";
+import { type Bytes, type Data, type Dictionary, emptyList, type List, type Rat, type Value } from "./value.ts";
 
 /** Both values were weighed. Each value has one form, so values are equal if their parts are. A migration compares two types. */
 export function equal(a: Value, b: Value): boolean {
@@ -156,7 +156,10 @@ function weightOfAll(items: readonly Value[], depth: number, most: number): numb
   for (let i = 0; i < items.length; i++) {
     const item = items[i] ?? 0;
     // A shortcut for numbers: each tagged value has one.
-    sum += typeof item === "number" ? 4 : weightOfPart(item, depth + 1, most - sum);
+    if (typeof item === "number") sum += 4;
+    // And one for decoded empty lists, once the walk has been this deep: a small row can have nearly 200 without paying for them.
+    else if (typeof item === "object" && item === emptyList && walk.deepest > depth) sum += 1;
+    else sum += weightOfPart(item, depth + 1, most - sum);
     if (sum > most) break;
     if (sum > limits.valueBytes) fault("TooLarge");
   }

@@ -169,6 +169,11 @@ export class Execution {
     this.within(bytes, bytesPerWeightMax * (sizeCharges.freeRowBytes + this.weightMax(this.costs.writeBytesPerGas)));
   }
 
+  /** The weight that `visit` has counted. */
+  get visited(): number {
+    return this.#visited;
+  }
+
   /** Counts a walk over a value of this weight, and charges for what exceeds `visitedBytes`. */
   visit(size: number): void {
     const { visitedBytes, visitedByteGas } = this.ground.rules.bounds;

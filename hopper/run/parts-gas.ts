@@ -3,7 +3,7 @@ import { sizeCharges, surcharges } from "../ir/cost-table.ts";
 import { hasDeepKey } from "./codec/deep-keys.ts";
 import type { Execution } from "./execution.ts";
 import { limbs } from "./primitives/integer.ts";
-import type { Data, Dictionary, Value } from "./value.ts";
+import type { Data, Dictionary, MapEntry, Value } from "./value.ts";
 
 /** The value has been weighed, which bounds its depth. Counting stops once the result exceeds the remaining gas. */
 export function gasOfParts({ ground, gasLeft }: Execution, value: Value): number {
@@ -44,18 +44,30 @@ function countAll(values: readonly Value[], most: number): number {
 }
 
 function gasOfDigits(value: Value): number {
-  if (typeof value === "bigint") return Math.floor((limbs(value) * limbs(value)) / sizeCharges.squaredLimbsPerGas);
+  if (typeof value === "bigint") return gasOfLimbs(limbs(value));
   if (typeof value !== "object") return 0;
   let sum = 0;
-  for (const part of partsOf(value)) sum += gasOfDigits(part);
+  const parts = partsOf(value);
+  if (parts !== undefined) for (const part of parts) sum += gasOfDigits(part);
+  else
+    for (const entry of (value as Partial<Dictionary>).entries ?? [])
+      sum += gasOfKeyDigits(entry) + gasOfDigits(entry.value);
   return sum;
 }
 
-function partsOf(value: Extract<Value, object>): readonly Value[] {
+function gasOfKeyDigits(entry: MapEntry): number {
+  if (hasDeepKey(entry)) return 0;
+  return entry.keyLimbs?.reduce((sum, count) => sum + gasOfLimbs(count), 0) ?? gasOfDigits(entry.key);
+}
+
+function gasOfLimbs(count: number): number {
+  return Math.floor((count * count) / sizeCharges.squaredLimbsPerGas);
+}
+
+/** Undefined for bytes and maps. */
+function partsOf(value: Extract<Value, object>): readonly Value[] | undefined {
   if (Array.isArray(value)) return value as Data;
   if ("n" in value) return [value.n, value.d];
   if ("items" in value) return value.items;
-  if ("captured" in value) return value.captured;
-  const { entries = [] } = value as Partial<Dictionary>;
-  return entries.flatMap((entry) => (hasDeepKey(entry) ? [entry.value] : [entry.key, entry.value]));
+  return "captured" in value ? value.captured : undefined;
 }

@@ -18,7 +18,14 @@ export type List = { readonly items: readonly Value[] };
 /** Sorted by the canonical bytes of the keys; each key occurs once. */
 export type Dictionary = { readonly entries: readonly MapEntry[] };
 /** `nesting` is the depth of the key, including the keys of maps inside it. */
-export type MapEntry = { readonly order: string; readonly nesting: number; readonly key: Value; readonly value: Value };
+export type MapEntry = {
+  readonly order: string;
+  readonly nesting: number;
+  readonly key: Value;
+  readonly value: Value;
+  /** The limbs of the key's long numbers. Set if `key` is built at its first use, which gas does not pay for (codec/stored-keys.ts). */
+  readonly keyLimbs?: readonly number[];
+};
 
 /** A function with its captured values. It always runs in the version of the module that created it. */
 export type Closure = { readonly module: Linked; readonly index: number; readonly captured: readonly Value[] };
@@ -26,6 +33,7 @@ export type Closure = { readonly module: Linked; readonly index: number; readonl
 export type Value = Int | boolean | string | Bytes | Rat | Data | List | Dictionary | Closure;
 
 export const unit: Data = [0];
+export const emptyList: List = { items: [] };
 export const nothing: Data = [0];
 
 export function just(value: Value): Data {

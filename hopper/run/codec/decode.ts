@@ -7,9 +7,10 @@ import type { NamedShape, Shape } from "../../ir/ir.ts";
 import { nestingOfValue } from "../compare.ts";
 import type { Linked } from "../execution.ts";
 import { Fault } from "../fault.ts";
+import { emptyDictionary } from "../primitives/dictionary.ts";
 import { hexOf } from "../print/show.ts";
 import { isSameShape } from "../same-shape.ts";
-import { type Closure, type Data, type MapEntry, principal, type Value } from "../value.ts";
+import { type Closure, type Data, emptyList, type MapEntry, principal, type Value } from "../value.ts";
 import { copyOf, type Span, textOfRange } from "./byte-strings.ts";
 import { encodeFree } from "./canonical.ts";
 import { hasFewParts } from "./few-parts.ts";
@@ -30,6 +31,7 @@ import {
   skipItem,
 } from "./read-scalars.ts";
 import { keyBytes, recentKeyAt } from "./recent-keys.ts";
+import { planOfKey, readStoredEntry } from "./stored-keys.ts";
 
 export type Decoded =
   | { readonly ok: true; readonly value: Value }
@@ -47,6 +49,8 @@ type Source = Input & {
   /** How much deeper values may be nested. */
   room: number;
   readonly modules: FindModule | undefined;
+  /** Whether the bytes are known to be canonical, so that the keys of maps need not be built (stored-keys.ts). */
+  readonly isTrusted: boolean;
   /** The entries of each map, outer maps first. Their order is computed at the end, when all keys are read. */
   maps: OpenEntry[][] | undefined;
   /** Each reads a key that lies too deep for recursion (see deep-keys.ts). */
@@ -72,6 +76,23 @@ export function decode(
 
 /** The same for callers that keep the reader of their shape. */
 export function decodeBy(read: Reader, encoded: Encoded, bytesMax: number, modules?: FindModule): Decoded {
+  return decodeSource(read, encoded, bytesMax, modules, false);
+}
+
+/** The same for a row that this node has written or checked. */
+export function decodeTrusted(read: Reader, encoded: Encoded, bytesMax: number, modules?: FindModule): Decoded {
+  const decoded = decodeSource(read, encoded, bytesMax, modules, true);
+  // `readStoredEntry` refuses some valid keys.
+  return decoded.ok ? decoded : decodeBy(read, encoded, bytesMax, modules);
+}
+
+function decodeSource(
+  read: Reader,
+  encoded: Encoded,
+  bytesMax: number,
+  modules: FindModule | undefined,
+  isTrusted: boolean,
+): Decoded {
   const isText = typeof encoded === "string";
   const start = isText ? 0 : encoded.start;
   const end = isText ? encoded.length : encoded.end;
@@ -79,7 +100,17 @@ export function decodeBy(read: Reader, encoded: Encoded, bytesMax: number, modul
   // Nothing may call `copyOf` while a value is read.
   const { bytes, view } = isText ? copyOf(encoded) : encoded;
   const room = roomFor(modules);
-  const source: Source = { bytes, view, at: start, end, room, modules, maps: undefined, postponed: undefined };
+  const source: Source = {
+    bytes,
+    view,
+    at: start,
+    end,
+    room,
+    modules,
+    isTrusted,
+    maps: undefined,
+    postponed: undefined,
+  };
   try {
     const value = read(source);
     if (source.at !== end) return { ok: false, reason: "bytes are left over", at: source.at - start };
@@ -142,13 +173,22 @@ function leave(source: Source, value: Value): Value {
   return value;
 }
 
+/** Reads the next item if it is an empty list or map. All of those share one object. */
+function skipsEmpty(source: Source): boolean {
+  if (source.bytes[source.at] !== 0x80 || source.at >= source.end || source.room < 1) return false;
+  source.at++;
+  return true;
+}
+
 function listReader(item: Shape, shapes: readonly NamedShape[]): Reader {
   let read: Reader | undefined;
   return (source) => {
+    if (skipsEmpty(source)) return emptyList;
     const count = readHead(enter(source), 4);
     read ??= readerOf(item, shapes);
-    const items: Value[] = [];
-    for (let i = 0; i < count; i++) items.push(read(source));
+    // V8 reserves room for 17 items when an empty list is pushed to. But an unchecked count must not decide about memory.
+    const items = source.isTrusted ? new Array<Value>(count) : [];
+    for (let i = 0; i < count; i++) items[i] = read(source);
     return leave(source, { items });
   };
 }
@@ -233,13 +273,26 @@ function readClosure(source: Source, shape: Shape, shapes: readonly NamedShape[]
 }
 
 function mapReader(shape: Extract<Shape, { of: "map" }>, shapes: readonly NamedShape[]): Reader {
+  const plan = planOfKey(shape.key, shapes);
+  let readKey: Reader | undefined;
+  let read: Reader | undefined;
   return (source) => {
+    if (skipsEmpty(source)) return emptyDictionary;
     const count = readHead(enter(source), 4);
-    const [readKey, read] = [readerOf(shape.key, shapes), readerOf(shape.value, shapes)];
+    readKey ??= readerOf(shape.key, shapes);
+    read ??= readerOf(shape.value, shapes);
+    if (source.isTrusted && plan !== undefined) {
+      const entries = new Array<MapEntry>(count);
+      for (let i = 0; i < count; i++) {
+        readByte(source);
+        entries[i] = readStoredEntry(source, plan, read);
+      }
+      return leave(source, { entries });
+    }
     const isDeep = roomFor(source.modules) - source.room > limits.valueNesting;
     const entries: OpenEntry[] = [];
     source.maps ??= [];
-    if (count > 0) source.maps.push(entries);
+    source.maps.push(entries);
     for (let i = 0; i < count; i++) {
       if (readByte(source) !== 0x82) refuse("a pair was expected");
       const entry: OpenEntry = { order: "", nesting: 0, key: 0, value: 0 };

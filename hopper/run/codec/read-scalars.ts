@@ -1,7 +1,6 @@
 /** Reads the CBOR items that have no parts: heads, numbers, texts and byte strings. Only their canonical forms are accepted. */
 import { limits } from "../../ir/cost-table.ts";
 import { canonical, gcd, isNegative } from "../primitives/integer.ts";
-import { hexOf } from "../print/show.ts";
 import type { Bytes, Int, Rat } from "../value.ts";
 import { textOfRange } from "./byte-strings.ts";
 import { decodeUtf8 } from "./utf8.ts";
@@ -50,9 +49,12 @@ function readFollowing(input: Input, low: number): Int {
 const leastArguments = [24, 0x100, 0x10000] as const;
 
 function readLong(input: Input): Int {
-  let value = 0n;
-  for (let i = 0; i < 8; i++) value = value * 256n + BigInt(readByte(input));
-  return value < 0x1_0000_0000n ? refuse("not the shortest form") : canonical(value);
+  const { view, at, end } = input;
+  input.at = Math.min(end, at + 8);
+  if (input.at - at < 8) refuse("cut off");
+  const high = view.getUint32(at);
+  if (high === 0) refuse("not the shortest form");
+  return high < 0x20_0000 ? high * 0x1_0000_0000 + view.getUint32(at + 4) : view.getBigUint64(at);
 }
 
 export function skipItem(input: Input): void {
@@ -76,12 +78,28 @@ export function readInt(input: Input): Int {
 
 function readBig(input: Input, negative: boolean): Int {
   input.at++;
-  const read = readBytes(input);
-  const { bytes } = read;
-  if (bytes.length < 9 || bytes.charCodeAt(0) === 0) refuse("not the shortest form");
-  if (bytes.length * 8 > limits.integerBits) refuse("a number of too many bits");
-  const size = BigInt(`0x${hexOf(read)}`);
-  return canonical(negative ? -1n - size : size);
+  const length = readHead(input, 2);
+  const { bytes, view, at } = input;
+  input.at += length;
+  if (length < 9 || bytes[at] === 0) refuse("not the shortest form");
+  if (length * 8 > limits.integerBits) refuse("a number of too many bits");
+  const size = bigOfRange(view, at, input.at);
+  return negative ? canonical(-1n - size) : size;
+}
+
+/** The shifts by up to eight bytes. */
+const shifts: readonly bigint[] = Array.from({ length: 9 }, (_, bytes) => BigInt(8 * bytes));
+
+/** Joins halves, since adding one limb after the other takes quadratic time. At least eight bytes follow `start`. */
+function bigOfRange(view: DataView, start: number, end: number): bigint {
+  const length = end - start;
+  if (length === 8) return view.getBigUint64(start);
+  if (length < 8) return view.getBigUint64(start) >> (shifts[8 - length] ?? 0n);
+  const lowBytes = 8 * Math.ceil(length / 16);
+  const middle = end - lowBytes;
+  return (
+    (bigOfRange(view, start, middle) << (shifts[lowBytes] ?? BigInt(8 * lowBytes))) | bigOfRange(view, middle, end)
+  );
 }
 
 export function readNat(input: Input): Int {

@@ -144,6 +144,7 @@ export class Journal {
   settle(): void {
     for (const { row, weightBefore } of this.#touched) {
       row.isTouched = false;
+      if (row.value !== row.decoded) row.decoded = undefined;
       if (row.value === undefined) row.table.remove(row);
       else if (row.weight !== weightBefore) row.table.reweigh(row);
     }

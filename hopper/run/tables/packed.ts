@@ -178,7 +178,7 @@ export function keyAt(packed: Packed, place: number): string {
   return textOfRange(bytes, start, start + lengthAt(bytes, at));
 }
 
-function valueAt(packed: Packed, place: number): string {
+export function valueAt(packed: Packed, place: number): string {
   const { bytes, start, end } = valueSpanAt(packed, place);
   return textOfRange(bytes, start, end);
 }

@@ -14,6 +14,7 @@ import {
   repack,
   rowText,
   runsIn,
+  valueAt,
 } from "./packed.ts";
 import type { Row } from "./row.ts";
 
@@ -177,7 +178,8 @@ export function packRows(page: Page, rows: readonly Row[], valueBytes: (value: V
   for (const row of rows) {
     row.isOpen = false;
     if (row.value === undefined) throw new Error("assert: between commands each row has a value");
-    const value = valueBytes(row.value);
+    const value =
+      row.value === row.decoded && row.packed !== undefined ? valueAt(row.packed, row.place) : valueBytes(row.value);
     if (row.packed !== packed || !putBack(packed, row.place, value)) others.push({ bytes: row.bytes, value });
   }
   const places = placesIn(packed);

@@ -46,8 +46,8 @@ export type Form = {
 /** Hears the length of a value that a search is about to decode, and may throw. */
 export type Decoding = { readonly beforeDecoding: (bytes: number) => void };
 
-/** A borrowed row, with its page and the value that its bytes have. */
-type Loan = { readonly row: Row; readonly page: Page; readonly value: Value | undefined };
+/** A borrowed row, with its page. */
+type Loan = { readonly row: Row; readonly page: Page };
 
 /** Borrowed rows are searched one by one. */
 const loansMax = 8;
@@ -120,6 +120,7 @@ export class Pages {
     const opened = this.#form.open(bytes, value);
     opened.packed = packed;
     opened.place = place;
+    opened.decoded = opened.value;
     opened.hash = hash;
     const mayLend = this.#loans.length < loansMax && this.#staged === 0 && bytes.length + opened.weight <= loanBytesMax;
     if (mayLend && this.#openRows.wantsLoan()) this.#lend(page, opened);
@@ -139,7 +140,7 @@ export class Pages {
 
   #lend(page: Page, row: Row): void {
     if (this.#loans.length === 0) this.#openRows.addLender(this);
-    this.#loans.push({ row, page, value: row.value });
+    this.#loans.push({ row, page });
   }
 
   #takeOut(page: Page, row: Row): void {
@@ -150,9 +151,9 @@ export class Pages {
   /** Writes borrowed rows back, which no command may hold. Those that no longer fit into their places stay open. */
   returnBorrowed(): void {
     for (let loan = this.#loans.pop(); loan !== undefined; loan = this.#loans.pop()) {
-      const { row, page, value } = loan;
+      const { row, page } = loan;
       if (row.value === undefined) throw new Error("assert: between commands each row has a value");
-      if (row.value === value || overwrite(page.packed, row.place, this.#form.valueBytes(row.value)))
+      if (row.value === row.decoded || overwrite(page.packed, row.place, this.#form.valueBytes(row.value)))
         row.isOpen = false;
       else this.#takeOut(page, row);
     }
@@ -371,6 +372,8 @@ export class Pages {
     const isOlderFreeze = staged.by.freezes === this.#freezes;
     for (const [row, { value, weight }] of staged.rows) {
       if (isOlderFreeze) this.save(row);
+      // After a migration, even the same value may have other bytes.
+      row.decoded = undefined;
       row.value = value;
       row.weight = weight;
       this.#openRows.reweigh(row);

@@ -27,6 +27,8 @@ export class Row {
   /** The bytes from which the row was taken, and its place there. */
   packed: Packed | undefined = undefined;
   place = 0;
+  /** The value of those bytes, until the row changes for good. While the row has it, packing needs no encoding. */
+  decoded: Value | undefined = undefined;
   /** The hash of its key, while it is open or borrowed (row-index.ts). */
   hash = 0;
 

@@ -4,7 +4,7 @@ import { limits } from "../../ir/cost-table.ts";
 import type { IrTable, NamedShape, Shape } from "../../ir/ir.ts";
 import type { Span } from "../codec/byte-strings.ts";
 import { bytesOfText, type Encoder, encoderOf, textOfBytes, type Weigher, weigherFor } from "../codec/canonical.ts";
-import { decodeBy, type Encoded, type Reader, readerOf } from "../codec/decode.ts";
+import { decodeBy, decodeTrusted, type Encoded, type Reader, readerOf } from "../codec/decode.ts";
 import type { Value } from "../value.ts";
 import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
@@ -173,7 +173,7 @@ export class Table {
   }
 
   #open(bytes: string, value: Encoded): Row {
-    const decoded = this.#valueOf(value);
+    const decoded = this.#valueOf(value, decodeTrusted);
     return new Row(this, bytes, decoded, this.weigh(decoded));
   }
 
@@ -189,7 +189,7 @@ export class Table {
         last = bytes;
         this.#keyBytesMax = Math.max(this.#keyBytesMax, bytes.length);
         this.keyOf(bytes);
-        this.#valueOf(value);
+        this.#valueOf(value, decodeBy);
       }
       this.#rows.append(packed);
       this.#rowsStamp = ++stamps;
@@ -200,16 +200,16 @@ export class Table {
 
   /** The key with these canonical bytes. */
   keyOf(bytes: string): Value {
-    return this.#decode(readerOf(this.#shape.key, this.#shapes), bytes);
+    return this.#decode(readerOf(this.#shape.key, this.#shapes), bytes, decodeBy);
   }
 
-  #valueOf(bytes: Encoded): Value {
+  #valueOf(bytes: Encoded, decode: typeof decodeBy): Value {
     this.#readValue ??= readerOf(this.#shape.value, this.#shapes);
-    return this.#decode(this.#readValue, bytes);
+    return this.#decode(this.#readValue, bytes, decode);
   }
 
-  #decode(read: Reader, bytes: Encoded): Value {
-    const decoded = decodeBy(read, bytes, limits.valueBytes, this.#home.findModule);
+  #decode(read: Reader, bytes: Encoded, decode: typeof decodeBy): Value {
+    const decoded = decode(read, bytes, limits.valueBytes, this.#home.findModule);
     if (!decoded.ok)
       throw new Error(`a row of ${this.id} is not in its form: ${decoded.reason}, at byte ${decoded.at}`);
     return decoded.value;
@@ -235,6 +235,7 @@ export class Table {
   /** The same for a row whose place is known. */
   write(row: Row, value: Value): void {
     this.save(row);
+    row.decoded = undefined;
     row.value = value;
     row.weight = this.weigh(value);
     this.reorder(row);

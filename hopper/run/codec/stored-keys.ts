@@ -1,0 +1,231 @@
+/**
+ * The keys of maps in stored rows. Gas does not count a key's parts, so opening a row must not build them. One pass translates a key's
+ * canonical bytes into its `order`, the bytes of `encodeFree`. The key itself is built from those when a command first uses it.
+ *
+ * The bytes are not checked: this node has written them, or has checked them when it loaded its state.
+ */
+import { limits } from "../../ir/cost-table.ts";
+import type { NamedShape, Shape } from "../../ir/ir.ts";
+import { type MapEntry, principal, type Value } from "../value.ts";
+import { newCopy, textOfRange } from "./byte-strings.ts";
+import { bytesOfText, head } from "./canonical.ts";
+import { decodeFree, freeKinds } from "./decode-free.ts";
+import { afterHead, lengthAt } from "./heads.ts";
+import { type OfShape, perShape } from "./per-shape.ts";
+import { type Input, refuse } from "./read-scalars.ts";
+
+/** How to translate the values of a shape. All plans have the same fields, so V8 reads them faster than shapes. */
+export type KeyPlan = {
+  readonly kind: number;
+  /** Replaces the head of a record, whose canonical bytes lack a tag. */
+  readonly recordHead: Uint8Array | undefined;
+  /** By tag, the plans of the parts. Each is made for its first value, since types may contain themselves. */
+  readonly parts: (readonly KeyPlan[])[];
+  readonly planParts: (tag: number) => readonly KeyPlan[];
+};
+
+/** The longest `order` of a row's key, and room for one wide write at its end. */
+const { bytes: output, view: outputView } = newCopy(limits.valueBytes + 4);
+/** The state of the running translation. */
+const pass: { at: number; written: number; nesting: number; limbs: number[] } = {
+  at: 0,
+  written: 0,
+  nesting: 0,
+  limbs: [],
+};
+
+class StoredEntry implements MapEntry {
+  readonly order: string;
+  readonly nesting: number;
+  readonly keyLimbs: readonly number[];
+  readonly value: Value;
+  #key: Value | undefined;
+
+  constructor(order: string, nesting: number, keyLimbs: readonly number[], value: Value) {
+    this.order = order;
+    this.nesting = nesting;
+    this.keyLimbs = keyLimbs;
+    this.value = value;
+  }
+
+  get key(): Value {
+    this.#key ??= decodeFree(this.order);
+    return this.#key;
+  }
+}
+
+/** Undefined if keys of this shape have no parts, and so are quick to build. */
+export function planOfKey(shape: Shape, shapes: readonly NamedShape[]): readonly [KeyPlan] | undefined {
+  const plan = planOf(shape, shapes);
+  return plan.kind >= freeKinds.list ? [plan] : undefined;
+}
+
+/** Reads a key and its value. Refuses a key with a function, and one that is nested as deeply as only rules 1 and 2 allow. */
+export function readStoredEntry<Source extends Input>(
+  source: Source,
+  plan: readonly [KeyPlan],
+  readValue: (source: Source) => Value,
+): MapEntry {
+  pass.at = source.at;
+  pass.written = 0;
+  pass.nesting = 0;
+  pass.limbs = [];
+  translate(source.bytes, plan, 1, 1);
+  if (pass.written > limits.valueBytes) refuse("too large");
+  source.at = pass.at;
+  return new StoredEntry(textOfRange(output, 0, pass.written), pass.nesting, pass.limbs, readValue(source));
+}
+
+const planOf: OfShape<KeyPlan> = perShape(newPlan);
+
+function newPlan(shape: Shape, shapes: readonly NamedShape[]): KeyPlan {
+  const plan = (kind: number, byTag: FieldsByTag = [], recordHead?: Uint8Array): KeyPlan => ({
+    kind,
+    recordHead,
+    parts: [],
+    planParts: (tag) => (byTag[tag] ?? refuse("a part that cannot be translated")).map((part) => planOf(part, shapes)),
+  });
+  const record = (fields: readonly Shape[]): KeyPlan =>
+    plan(freeKinds.data, [fields], bytesOfText(head(4, fields.length + 1) + head(0, 0)));
+  switch (shape.of) {
+    case "Int":
+    case "Nat":
+    case "Time":
+    case "Duration":
+      return plan(freeKinds.int);
+    case "Bool":
+      return plan(freeKinds.bool);
+    case "Text":
+      return plan(freeKinds.text);
+    case "Rat":
+      return plan(freeKinds.rat);
+    case "Bytes":
+    case "Id":
+      return plan(freeKinds.bytes);
+    case "Principal":
+      return plan(freeKinds.data, principalFields);
+    case "list":
+      return plan(freeKinds.list, [[shape.item]]);
+    case "map":
+      return plan(freeKinds.map, [[shape.key, shape.value]]);
+    case "tuple":
+      return record(shape.items);
+    case "named": {
+      const byTag = shapes[shape.index]?.constructors.map(({ fields }) => fields) ?? [];
+      const [only, other] = byTag;
+      return only !== undefined && other === undefined ? record(only) : plan(freeKinds.data, byTag);
+    }
+    case "function":
+      return plan(freeKinds.closure);
+  }
+}
+
+type FieldsByTag = Readonly<Record<number, readonly Shape[]>>;
+
+const principalFields: FieldsByTag = {
+  [principal.key]: [{ of: "Bytes" }],
+  [principal.atLeast]: [{ of: "Nat" }, { of: "list", item: { of: "Principal" } }],
+  [principal.module]: [{ of: "Bytes" }],
+  [principal.role]: [{ of: "Principal" }, { of: "Text" }],
+};
+
+const pairHead = 0x82;
+
+/** Translates `count` neighbouring parts, which use the plans in turn. It is one loop, since a call for each part takes several times as long. */
+function translate(
+  bytes: Uint8Array,
+  plans: readonly KeyPlan[],
+  count: number,
+  depth: number,
+  areEntries = false,
+): void {
+  const out = output;
+  let { at, written } = pass;
+  for (let left = count, turn = 0; left > 0; left--) {
+    if (areEntries && turn === 0) out[written++] = bytes[at++] ?? 0;
+    const plan = plans[turn] as KeyPlan;
+    if (++turn === plans.length) turn = 0;
+    const { kind, recordHead } = plan;
+    // Numbers, truth values and texts are no level of their own.
+    if (kind > freeKinds.text && depth > pass.nesting) reach(depth);
+    if (plans.length === 1 && left > 1 && recordHead === undefined && isOneByte(bytes[at] ?? 0)) {
+      const done = translateOneByteItems(bytes, at, left, kind, written);
+      at += done;
+      written += 3 * done;
+      left -= done - 1;
+      continue;
+    }
+    out[written++] = pairHead;
+    out[written++] = kind;
+    if (kind < freeKinds.list) {
+      for (const end = afterScalar(bytes, at); at < end; ) out[written++] = bytes[at++] ?? 0;
+      continue;
+    }
+    let length = (bytes[at] ?? 0) & 0x1f;
+    let end = at + 1;
+    if (length >= 24) {
+      length = lengthAt(bytes, at);
+      end = afterHead(bytes, at);
+    }
+    let tag = 0;
+    if (recordHead !== undefined) {
+      for (let i = 0; i < recordHead.length; i++) out[written++] = recordHead[i] ?? 0;
+      at = end;
+    } else if (kind === freeKinds.data) {
+      tag = lengthAt(bytes, end);
+      end = afterHead(bytes, end);
+      length--;
+    }
+    while (at < end) out[written++] = bytes[at++] ?? 0;
+    if (length === 0) continue;
+    pass.at = at;
+    pass.written = written;
+    plan.parts[tag] ??= plan.planParts(tag);
+    const isMap = kind === freeKinds.map;
+    translate(bytes, plan.parts[tag] ?? [], isMap ? 2 * length : length, depth + 1, isMap);
+    ({ at, written } = pass);
+  }
+  pass.at = at;
+  pass.written = written;
+}
+
+/** True for an empty list or map, a small natural number, and a truth value. */
+function isOneByte(lead: number): boolean {
+  return lead === 0x80 || lead < 24 || lead >= 0xf4;
+}
+
+/** The keys with the most parts consist of these. Returns how many it has translated, at most `most`. */
+function translateOneByteItems(bytes: Uint8Array, at: number, most: number, kind: number, written: number): number {
+  if (written + 3 * most > limits.valueBytes) refuse("too large");
+  const view = outputView;
+  const prefix = pairHead | (kind << 8);
+  for (let i = 0; i < most; i++) {
+    const lead = bytes[at + i] ?? 0;
+    if (!isOneByte(lead)) return i;
+    view.setInt32(written + 3 * i, prefix | (lead << 16), true);
+  }
+  return most;
+}
+
+function reach(depth: number): void {
+  if (depth > limits.valueNesting) refuse("nested too deeply");
+  pass.nesting = depth;
+}
+
+function afterScalar(bytes: Uint8Array, at: number): number {
+  const major = (bytes[at] ?? 0) >> 5;
+  if (major === 6) return afterTagged(bytes, at);
+  return afterHead(bytes, at) + (major === 2 || major === 3 ? lengthAt(bytes, at) : 0);
+}
+
+/** For a fraction, or for a long number, whose limbs it counts. */
+function afterTagged(bytes: Uint8Array, at: number): number {
+  if (bytes[at] === 0xd8) return afterScalar(bytes, afterScalar(bytes, at + 3));
+  const start = afterHead(bytes, at + 1);
+  const end = start + lengthAt(bytes, at + 1);
+  // A negative number is written as -1 - x, so |x| has one more byte if all of these are 0xff.
+  let full = start;
+  while (bytes[at] === 0xc3 && full < end && bytes[full] === 0xff) full++;
+  pass.limbs.push(Math.ceil((end - start + (full === end ? 1 : 0)) / 8));
+  return end;
+}

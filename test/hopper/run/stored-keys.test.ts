@@ -1,0 +1,71 @@
+/** A map whose keys are built at their first use is the same as one that was decoded in full. */
+import test from "ava";
+import { limits } from "../../../hopper/ir/cost-table.ts";
+import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
+import { encode } from "../../../hopper/run/codec/canonical.ts";
+import { decodeBy, decodeTrusted, readerOf } from "../../../hopper/run/codec/decode.ts";
+import { attempt, createMachine } from "../../../hopper/run/machine.ts";
+import { spendDigits } from "../../../hopper/run/parts-gas.ts";
+import { emptyDictionary, insert } from "../../../hopper/run/primitives/dictionary.ts";
+import type { Dictionary, Value } from "../../../hopper/run/value.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import fc from "../../properties.ts";
+import { seededRuns } from "../../search-size.ts";
+import { anyShape, namedShapes, valueOfShape } from "./shaped-values.ts";
+
+const machine = createMachine({ sha256 });
+
+/** All that commands can learn about a map with these keys, after each way of decoding it. */
+function decodedTwice(key: Shape, keys: readonly Value[], shapes: readonly NamedShape[] = namedShapes) {
+  const shape: Shape = { of: "map", key, value: { of: "Nat" } };
+  const bytes = encode(
+    keys.reduce<Dictionary>((map, next, i) => insert(map, next, i), emptyDictionary),
+    shape,
+    shapes,
+  );
+  return [decodeTrusted, decodeBy].map((decode) => {
+    const decoded = decode(readerOf(shape, shapes), bytes, limits.valueBytes, () => undefined);
+    if (!decoded.ok) throw new Error(decoded.reason);
+    const map = decoded.value as Dictionary;
+    const { gasUsed } = attempt(machine, { signers: new Set(), now: 0, gasLimit: limits.gas }, false, (execution) => {
+      spendDigits(execution, map, limits.valueBytes);
+      return 0;
+    });
+    const entries = map.entries.map(({ order, nesting, key, value }) => ({ order, nesting, key, value }));
+    return { gasUsed, entries, bytes: encode(map, shape, shapes) };
+  });
+}
+
+test("generated keys have the same order, nesting, value, bytes and gas", (t) => {
+  const maps = anyShape.chain((shape) => fc.tuple(fc.constant(shape), fc.array(valueOfShape(shape), { maxLength: 3 })));
+  const holds = fc.property(maps, ([shape, keys]) => {
+    const [trusted, checked] = decodedTwice(shape, keys);
+    t.deepEqual(trusted, checked);
+  });
+  fc.assert(holds, seededRuns(400));
+});
+
+test("the digits of a key's numbers cost the same around the ends of limbs", (t) => {
+  for (const end of [64n, 120n, 128n, 192n, 6400n].flatMap((bits) => [1n << bits, -1n << bits])) {
+    const keys = [end - 1n, end, end + 1n].map((n): Value => [0, n, { n, d: 1 }]);
+    const [trusted, checked] = decodedTwice({ of: "tuple", items: [{ of: "Int" }, { of: "Rat" }] }, keys);
+    t.deepEqual(trusted, checked);
+  }
+});
+
+test("records around the longest short head, and keys around the deepest nesting, are the same", (t) => {
+  for (const length of [22, 23, 24]) {
+    const shape: Shape = { of: "tuple", items: Array(length).fill({ of: "Bool" }) };
+    const [trusted, checked] = decodedTwice(shape, [[0, ...Array(length).fill(true)]]);
+    t.deepEqual(trusted, checked);
+  }
+  let shape: Shape = { of: "Bytes" };
+  let key: Value = { bytes: "a" };
+  for (let nesting = 2; nesting <= limits.valueNesting + 2; nesting++) {
+    shape = { of: "map", key: shape, value: { of: "Nat" } };
+    key = insert(emptyDictionary, key, 0);
+    if (nesting < limits.valueNesting - 1) continue;
+    const [trusted, checked] = decodedTwice(shape, [key]);
+    t.is(JSON.stringify(trusted), JSON.stringify(checked));
+  }
+});

@@ -1,0 +1,59 @@
+/** Opening rows changes no outcome, and its time for a unit of gas stays within a multiple of a transfer's. */
+import test from "ava";
+import { payloadOf, transferCall } from "../../../bench/harness/money-accounts.ts";
+import { createRandom } from "../../../bench/harness/random.ts";
+import { startMoneyMachine } from "../../../bench/parts/bench-machine.ts";
+import { showOutcome } from "../../../client/shown-outcome.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
+import { processorMs } from "../../processor-time.ts";
+import { apply, ask, startHost } from "./host.ts";
+import { storedRowKinds, storedRows } from "./stored-rows.ts";
+
+/** The first two kinds have the most parts. Nested parts take longer, and so does building the keys for `entries` (SECURITY.md). */
+const factorMaxOf = (kind: number, use: string): number => (kind < 2 && use !== "list" ? 20 : 80);
+/** A measurement is repeated if it was too slow, since the platform may have optimised code or collected garbage meanwhile. */
+const triesMax = 20;
+
+const money = await startMoneyMachine(100, new AbortController().signal);
+const random = createRandom(1);
+const transfers = Array.from({ length: 2000 }, () => payloadOf(transferCall(money.accounts, 0, random)));
+const gasOfTransfers = transfers
+  .map((payload) => Number(/for (\d+) gas/.exec(showOutcome(money.apply(payload, 0)).text)?.[1]))
+  .reduce((sum, gas) => sum + gas);
+
+function transferMsPerGas(): number {
+  return processorMs(() => transfers.map((payload) => money.apply(payload, 0))) / gasOfTransfers;
+}
+
+for (let kind = 0; kind < storedRowKinds; kind++) {
+  const { description, setUp, calls } = storedRows(kind);
+  test.serial(`rows that are not open: ${description}`, (t) => {
+    const open = startHost({ rules: newestRules, validators: 1 });
+    const packed = startHost({ rules: newestRules, validators: 1, openRowsMax: 0 });
+    for (const host of [open, packed]) for (const entry of setUp) t.like(apply(host, entry), { ok: true });
+    const { openRows } = packed.machine.contracts.machine.home;
+    const pack = (): void => {
+      while (openRows.count > 0) openRows.trim();
+    };
+    for (const [name, entry] of Object.entries(calls)) {
+      pack();
+      const { text } = apply(packed, entry);
+      t.regex(text, /^Fault Done/);
+      t.is(text, apply(open, entry).text);
+      pack();
+      const run = (): void => {
+        for (let i = 0; i < 4; i++) {
+          apply(packed, entry);
+          pack();
+        }
+      };
+      const measure = (): number => processorMs(run) / (4 * packed.machine.lastGas()) / transferMsPerGas();
+      const factorMax = factorMaxOf(kind, name);
+      let factor = measure();
+      for (let tries = 1; tries < triesMax && factor > factorMax; tries++) factor = measure();
+      t.log(`${name}: ${factor.toFixed(1)} times, for ${packed.machine.lastGas()} gas`);
+      t.true(factor <= factorMax, name);
+    }
+    t.is(ask(packed, "a", "get t[7]"), ask(open, "a", "get t[7]"));
+  });
+}
