@@ -6,20 +6,22 @@
  */
 import { addedCommandOffset, checkAddedCommand, rulesOfAddedCommand } from "../hopper/check/added-command.ts";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
+import { isMisleading } from "../hopper/check/misleading.ts";
 import { type Checked, checkModule, type Imports } from "../hopper/check/module.ts";
 import { spendAllowance } from "../hopper/core/budget.ts";
-import { sizeCharges } from "../hopper/ir/cost-table.ts";
+import { sizeCharges, surcharges } from "../hopper/ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
 import type { Rules } from "../hopper/ir/rules.ts";
 import { type Compiled, compileByForm, createForms, type Forms, type Learning } from "../hopper/lower/forms.ts";
 import { lowerAddedCommand, lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import { decodeUtf8 } from "../hopper/run/codec/utf8.ts";
 import { weight } from "../hopper/run/compare.ts";
-import type { Linked } from "../hopper/run/execution.ts";
+import type { Execution, Linked } from "../hopper/run/execution.ts";
 import { interpret } from "../hopper/run/interpret.ts";
 import { attempt, moduleNamed, renew } from "../hopper/run/machine.ts";
 import { cutAfter } from "../hopper/run/print/show.ts";
 import { spendResult } from "../hopper/run/steps.ts";
+import type { Value } from "../hopper/run/value.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Contracts } from "./contracts.ts";
 import { failed, type Outcome } from "./outcome.ts";
@@ -50,15 +52,32 @@ export function answerQuestion(contracts: Contracts, question: Question, now: nu
   if ("refused" in asked) return failed(asked.refused);
   const { linked, command } = asked;
   const circumstances = { signers: new Set<string>(), now, gasLimit: queryGas };
+  let addedGas = 0;
   const ran = attempt(machine, circumstances, false, (execution) => {
     const value = interpret(linked, command.body, [], execution);
     // Weighing and printing fault where a command could not return the value.
     if (machine.rules.number < 6) weight(value);
-    else if (weight(value, sizeCharges.freeAnswerBytes) > sizeCharges.freeAnswerBytes) spendResult(execution, value);
+    else if (weight(value, sizeCharges.freeAnswerBytes) > sizeCharges.freeAnswerBytes)
+      addedGas = spendAnswer(execution, value);
     return shownValue(machine, value, command.result, linked.ir.shapes);
   });
   if (ran.failure !== undefined) return failed(faultText(ran));
-  return { ok: true, text: `${ran.value} for ${ran.gasUsed} gas`, diff: [] };
+  return { ok: true, text: `${ran.value} for ${ran.gasUsed + addedGas} gas`, diff: [] };
+}
+
+/**
+ * Charges for a large result, and returns the gas that this took beyond the limit. A query cannot offer more gas, so it gets enough to
+ * show all that it has read, which has at most one part for each byte.
+ */
+function spendAnswer(execution: Execution, value: Value): number {
+  const allowance = queryGas + (1 + surcharges.part) * execution.visited;
+  execution.gasLeft += allowance;
+  try {
+    spendResult(execution, value);
+    return Math.max(0, allowance - execution.gasLeft);
+  } finally {
+    execution.gasLeft = Math.max(0, execution.gasLeft - allowance);
+  }
 }
 
 type Asked = { readonly linked: Linked; readonly command: IrCommand } | { readonly refused: string };
@@ -148,16 +167,20 @@ function compileWithModule(parts: Parts): CompiledQuery {
   const text = `${before}${expression}\n`;
   const checkUnder = (number: number): Checked => checkModule(text, parts.ir.path, importsOf(parts), number);
   const present = checkUnder(rules.number);
-  const hasLongDefault =
-    !present.ok && present.diagnostics.some(({ code, span }) => code === "long-default" && span.start >= before.length);
-  const older = !present.ok && !hasLongDefault && keepsOlderRules(parts) ? checkUnder(parts.module.rules) : undefined;
+  const isOnlyMisleading = !present.ok && present.diagnostics.every(isMisleading);
+  // Rules 5 are the last that accept misleading spellings.
+  const older =
+    !present.ok && (isOnlyMisleading || keepsOlderRules(parts))
+      ? checkUnder(Math.min(parts.module.rules, 5))
+      : undefined;
   // An error of the parser in the module's own text hides the query's errors of names and types.
   const isUnparsed = !present.ok && present.diagnostics.every(({ code }) => code === "after-rest");
   const result = older !== undefined && (older.ok || isUnparsed) ? older : present;
   if (!result.ok) {
     // Such modules have errors of their own.
     const isOutdated = isStopped || keepsOlderRules(parts);
-    const first = result.diagnostics.find(({ span }) => !isOutdated || span.start >= before.length);
+    const own = result.diagnostics.filter(({ span }) => !isOutdated || span.start >= before.length);
+    const first = own.find((found) => !isMisleading(found)) ?? own[0];
     if (first === undefined)
       return { refused: `Error: a query of ${isStopped ? "a stopped" : "this"} module is one short expression` };
     const at = Math.max(0, Math.min(first.span.start - before.length, expression.length));

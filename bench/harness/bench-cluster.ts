@@ -1,7 +1,7 @@
 /** Starts clusters to measure: real node processes on this machine or on others, with a temporary folder that is removed with them. */
 
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -50,7 +50,7 @@ export type BenchClusterOptions = {
   readonly set: readonly string[];
   readonly application?: string | undefined;
   /** The newest unless given. */
-  readonly rules?: number;
+  readonly rules?: number | undefined;
   /** Replaces each client's limit of commands in flight. */
   readonly openMax?: number | undefined;
   /** Of the clients; as the library chooses unless given. */
@@ -178,6 +178,7 @@ export async function startLoadedCluster(
   await using cleaning = new AsyncDisposableStack();
   const cluster = cleaning.use(
     await startBenchCluster({
+      rules: workload.rules,
       ...options,
       application: workload.application,
       clients: workload.keys,
@@ -216,7 +217,9 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
       ...(threads !== undefined && { threads }),
     });
   }
-  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0, ...application });
+  // A checkout that refuses no misleading spellings needs no older rules, and may not know them.
+  const older = rules !== undefined && existsSync(join(checkout, "hopper/check/misleading.ts")) ? { rules } : {};
+  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0, ...application, ...older });
   await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
   return findCluster(dir);
 }

@@ -27,6 +27,7 @@ import { type NodeSettings, readNodeSettings, settingTexts } from "./node-settin
 import { createRandom, type Random } from "./random.ts";
 import { readSetup } from "./setup.ts";
 import { readStorage } from "./storage.ts";
+import { olderRulesFor } from "./workload-rules.ts";
 
 /** Flags of every benchmark. */
 export type CommonFlags = {
@@ -293,6 +294,8 @@ export async function openSession(
       session.say(
         `Estimated duration: ${flags.quick ? "a minute or two" : `${durationText(60 * minutes)} with the default sizes`}.`,
       );
+    const older = flags.workload?.includes(".") ? olderRulesFor(resolve(flags.workload)) : undefined;
+    if (older !== undefined) session.say(older.warning);
     return await work({ ...session, ...nodeChoices(verb, flags, env) });
   } catch (error) {
     const reason = session.signal.aborted

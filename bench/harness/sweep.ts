@@ -187,7 +187,7 @@ async function startCluster(
   const { threads, gateway = false, network } = use;
   const { engine, signal, journal } = session;
   const workload = { ...use.workload, payload };
-  const options = { name: label, nodes, layout, threads, gateway, set, engine, signal, journal };
+  const options = { name: label, nodes, layout, threads, gateway, set, engine, signal, journal, rules: workload.rules };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   const relays = relayOptions(delay > 0 ? equalDelays(delay) : workload.regions, cleaning, network?.address);
   const { signingThreads } = relays;

@@ -32,6 +32,7 @@ import { ownCommands, type Query, setUpOwn } from "./own-workload.ts";
 import type { Random } from "./random.ts";
 import type { OnPart } from "./request-kinds.ts";
 import { unlessAborted } from "./unless-aborted.ts";
+import { olderRulesFor } from "./workload-rules.ts";
 
 export type Workload = {
   /** One of `workloadNames`, `payload`, or the name of the user's file. */
@@ -42,6 +43,8 @@ export type Workload = {
   readonly file?: string;
   /** The state machine that runs them instead of contracts. */
   readonly application?: string | undefined;
+  /** Set if the newest rules would refuse its modules. */
+  readonly rules?: number | undefined;
   readonly payload?: number | undefined;
   /** How many load generators share the keys, if there are several. */
   readonly generators?: number;
@@ -97,10 +100,12 @@ export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & 
   if (!workloadNames.some((known) => known === name)) {
     const file = name === "payload" ? payloadFile : resolve(name);
     if (!existsSync(file)) throw new Error(`${file}: no such file; correct --workload`);
+    const rules = olderRulesFor(file)?.rules;
     return {
       name: basename(name),
       file,
       application,
+      ...(rules && { rules }),
       keys: flags.keys ?? base.keys,
       accounts: flags.accounts ?? base.accounts,
     };
@@ -120,13 +125,14 @@ export function demoOf(keys: number): Workload {
   return { name: "demo", keys, accounts: demoAccounts };
 }
 
-export function settingsOf({ name, keys, generators, accounts, application }: Workload): Settings {
+export function settingsOf({ name, keys, generators, accounts, application, rules }: Workload): Settings {
   return {
     workload: name,
     keys,
     ...(generators && { generators }),
     accounts,
     ...(application && { application: basename(application) }),
+    ...(rules && { rules }),
   };
 }
 

@@ -3,9 +3,11 @@
 import type { JunoClient } from "../../client/client.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder, standardSource, standardTextFor } from "../../client/find-source.ts";
-import { commandLine } from "../../config/juno-command.ts";
+import { commandLine, juno } from "../../config/juno-command.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
+import { isMisleading } from "../../hopper/check/misleading.ts";
 import { checkModule } from "../../hopper/check/module.ts";
+import type { Diagnostic } from "../../hopper/check/report.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { isRenewable, renewsStandard } from "../../hopper/ir/standard-versions.ts";
@@ -214,7 +216,10 @@ function checkNext(context: Context, binder: Binder, module: ModuleFile): Checke
   const text = source.value;
   const imports = importsAmong(known);
   const result = checkModule(text, path, imports, known.rules.number);
-  if (!result.ok) return { ok: false, reason: showDiagnostics(file, text, result.diagnostics) };
+  if (!result.ok) {
+    const lines = [showDiagnostics(file, text, result.diagnostics), adviceOnSpellings(file, result.diagnostics)];
+    return { ok: false, reason: lines.filter((line) => line !== undefined).join("\n") };
+  }
   const { hash } = result.module;
   if (isRebinding(binder, module)) return { ok: true, value: "the admins can publish it on the cluster's std/money" };
   if (known.checked.has(hash))
@@ -267,12 +272,22 @@ function whyOnlyAdmins({ known }: Binder, { path, text }: ModuleFile): string | 
 function whyRulesRefuse({ known, find, isListed }: Binder, source: ModuleFile): string | undefined {
   const rules = isListed ? known.rules.number : 1;
   const loaded = loadModule(createLibrary(find), source);
-  // The warnings have explained why rules 6 refuse misleading spellings.
-  if (!loaded.ok || rules >= 6) return undefined;
+  if (!loaded.ok) return undefined;
+  if (rules >= 6) return adviceOnSpellings(source.file, loaded.module.warnings);
   const { used } = loaded.module.module;
   if (checkModule(source.text, source.path, (path) => used.find((one) => one.path === path), rules).ok)
     return undefined;
   return `${source.path} needs newer rules than rules ${rules}. See: ${commandLine("rules")}`;
+}
+
+/** Undefined unless rules 6 refuse one of these as a misleading spelling. */
+function adviceOnSpellings(file: string, found: readonly Diagnostic[]): string | undefined {
+  const refused = found.filter(isMisleading);
+  if (refused.length === 0) return undefined;
+  const fix = refused.some(({ code }) => code === "long-default")
+    ? "add the parentheses and follow any other hint above"
+    : "follow the hints above";
+  return `${file}: ${fix}. To publish it unchanged, create the cluster with: ${juno} init --rules 5`;
 }
 
 function mayAdminsReplace(known: Recheck, before: CheckedModule, next: CheckedModule): boolean {

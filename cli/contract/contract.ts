@@ -11,7 +11,7 @@ import { resolveNames } from "../../hopper/json/member-names.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
-import { emptySource, startSession } from "../../hopper/tools/session.ts";
+import { emptySource, startSession, takeWarnings } from "../../hopper/tools/session.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -103,6 +103,7 @@ export async function contractPolicy(
   const both = resolveNames(knownMembers(this, flags), `(${principalOf(who)}, ${principalOf(policy)})`);
   if (!both.ok) return fail(this, exitCodes.usage, both.reason);
   const ran = runLine(session, both.value);
+  this.process.stderr.write(takeWarnings(session));
   const value = "called" in ran ? ran.called.outcome.value : undefined;
   if (value === undefined || !("type" in ran) || ran.type !== "(Principal, Principal)") {
     const why = "refused" in ran ? ran.refused : "two principals are needed";

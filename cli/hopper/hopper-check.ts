@@ -1,7 +1,7 @@
 /** `juno hopper check`: checks the syntax and types of modules, and the rules for assets. */
 
+import { isMisleading } from "../../hopper/check/misleading.ts";
 import type { Diagnostic } from "../../hopper/check/report.ts";
-import { newestRules } from "../../hopper/ir/rules.ts";
 import type { BrokenModule, LoadedModule } from "../../hopper/tools/load-modules.ts";
 import { checkUnder, neededRules } from "../../hopper/tools/needed-rules.ts";
 import { linesOf, positionAt } from "../../hopper/tools/places.ts";
@@ -34,14 +34,10 @@ type Mistake = {
   readonly hint: string | null;
 };
 
-export function hopperCheck(
-  this: Context,
-  { output, rules = newestRules }: HopperCheckFlags,
-  ...files: readonly string[]
-): void {
+export function hopperCheck(this: Context, { output, rules }: HopperCheckFlags, ...files: readonly string[]): void {
   const broken: BrokenModule[] = [];
   const loaded = loadFiles(this, files, {
-    mistakesOf: (module) => mistakesUnder(module, rules),
+    mistakesOf: (module) => (rules === undefined ? [] : mistakesUnder(module, rules)),
     ...(output !== "table" && { report: (one: BrokenModule) => broken.push(one) }),
   });
   const items: readonly Item[] = [
@@ -59,7 +55,7 @@ export function hopperCheck(
 
 function mistakesUnder(module: LoadedModule, rules: number): readonly Diagnostic[] {
   const older = "for a cluster with older rules, `--rules 5` makes this a warning";
-  if (rules >= 6) return module.warnings.map((one) => ({ ...one, hint: `${one.hint}; ${older}` }));
+  if (rules >= 6) return module.warnings.filter(isMisleading).map((one) => ({ ...one, hint: `${one.hint}; ${older}` }));
   const checked = checkUnder(module, rules);
   if (!checked.ok) return checked.diagnostics;
   if (neededRules(module) <= rules) return [];

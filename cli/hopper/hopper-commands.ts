@@ -31,7 +31,7 @@ const checkCommand: Command<Context> = buildCommand<HopperCheckFlags, string[], 
       rules: {
         kind: "parsed",
         parse: wholeNumberIn(1, newestRules),
-        brief: `The rules of your cluster; before rules 6, misleading spellings are only warnings (${newestRules})`,
+        brief: "Refuse what a cluster with these rules refuses; without it, misleading spellings are only warnings",
         placeholder: "number",
         optional: true,
       },

@@ -3,7 +3,9 @@ import { writeFileSync } from "node:fs";
 import { readSource } from "../../client/find-source.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
-import { type Context, fail } from "../context.ts";
+import { misleadingLayout } from "../../hopper/tools/layout-warnings.ts";
+import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { type Context, fail, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
 export type HopperFmtFlags = {
@@ -28,6 +30,13 @@ export function hopperFmt(this: Context, { check }: HopperFmtFlags, ...files: re
       return;
     }
     if (formatted === source.value.text) continue;
+    const places = misleadingLayout(source.value.text);
+    if (places.length > 0) {
+      const { stderr } = this.process;
+      stderr.write(`${showDiagnostics(file, source.value.text, places, { color: hasColors(this, stderr) })}\n`);
+      fail(this, exitCodes.failed, `${file} is left as it is, since formatting would hide this; correct it first`);
+      continue;
+    }
     this.process.stdout.write(`${file}\n`);
     if (check) this.process.exitCode = exitCodes.failed;
     else writeFileSync(file, formatted);

@@ -15,10 +15,11 @@ import {
 } from "vscode-languageserver/node.js";
 import { TextDocument } from "vscode-languageserver-textdocument";
 import { sourceFinder } from "../../client/find-source.ts";
-import { misleadingNotice } from "../../hopper/check/misleading.ts";
+import { isMisleading, misleadingNotice } from "../../hopper/check/misleading.ts";
 import type { Span } from "../../hopper/syntax/tree.ts";
 import { type Analysis, analyse, definitionAt, hoverAt } from "../../hopper/tools/analysis.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
+import { misleadingLayout } from "../../hopper/tools/layout-warnings.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import type { Context } from "../context.ts";
 
@@ -115,7 +116,7 @@ function diagnosticsOf(documents: Documents, document: TextDocument): Diagnostic
     ...warnings.map((one) => ({
       ...one,
       severity: DiagnosticSeverity.Warning,
-      message: `${one.message}\n${misleadingNotice}`,
+      message: isMisleading(one) ? `${one.message}\n${misleadingNotice}` : one.message,
     })),
   ];
   return all.map(({ code, message, span, expected, hint, related, severity }) => ({
@@ -141,6 +142,7 @@ function locationOf(documents: Documents, source: Source, span: Span): Location 
 
 function formatted(document: TextDocument): TextEdit[] {
   const { text } = sourceOf(document);
+  if (misleadingLayout(text).length > 0) return [];
   const newText = formatModule(text) ?? text;
   return newText === text ? [] : [{ range: rangeOf(document, { start: 0, end: text.length }), newText }];
 }

@@ -14,6 +14,7 @@ export async function hopperRepl(this: Context, flags: HopperReplFlags, file?: s
   const ended = await runPrompt({
     input: stdin,
     output: stdout,
+    errors: stderr,
     terminal,
     colors: hasColors(this, stdout),
     ...(terminal ? { historyFile: flags.history ?? join(homedir(), ".juno_hopper_history") } : {}),

@@ -2,9 +2,8 @@
 
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
-import { startSession } from "../../hopper/tools/session.ts";
+import { startSession, takeWarnings } from "../../hopper/tools/session.ts";
 import { showCalled } from "../../hopper/tools/show-called.ts";
-import { showWarnings } from "../../hopper/tools/show-diagnostics.ts";
 import { namesIn } from "../../hopper/tools/show-effects.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type Context, failInColor, hasColors } from "../context.ts";
@@ -37,9 +36,10 @@ export function hopperRun(
     failInColor(this, exitCodes.failed, session.refused);
     return;
   }
-  stderr.write(showWarnings(session.base, hasColors(this, stderr)));
+  stderr.write(takeWarnings(session));
   for (const line of first) {
     const ran = runLine(session, line);
+    stderr.write(takeWarnings(session));
     const why = "refused" in ran ? ran.refused : "called" in ran ? ran.called.outcome.failure?.name : undefined;
     if (why === undefined) continue;
     failInColor(this, "refused" in ran ? exitCodes.usage : exitCodes.failed, `${line}\n${why}`);
@@ -49,6 +49,7 @@ export function hopperRun(
   session.time = at;
   const line = command.includes("(") && args.length === 0 ? command : `${command}(${args.join(", ")})`;
   const ran = runLine(session, line);
+  stderr.write(takeWarnings(session));
   if ("refused" in ran) {
     failInColor(this, exitCodes.usage, ran.refused);
     return;

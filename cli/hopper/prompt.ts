@@ -3,7 +3,7 @@ import { createInterface, type Interface } from "node:readline";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { completeLine, promptWords } from "../../hopper/tools/complete.ts";
 import { runLine, typeOf } from "../../hopper/tools/run-line.ts";
-import { emptySource, type Session, startSession, undo } from "../../hopper/tools/session.ts";
+import { emptySource, type Session, startSession, takeWarnings, undo } from "../../hopper/tools/session.ts";
 import { showCalled } from "../../hopper/tools/show-called.ts";
 import { namesIn, showChanges } from "../../hopper/tools/show-effects.ts";
 import { wantsMore } from "../../hopper/tools/whole-line.ts";
@@ -14,6 +14,8 @@ import { principalsOf } from "./signers.ts";
 export type PromptOptions = {
   readonly input: NodeJS.ReadableStream;
   readonly output: NodeJS.WriteStream;
+  /** Gets the warnings. */
+  readonly errors: NodeJS.WritableStream;
   /** Whether a person types; otherwise each line is printed before its result. */
   readonly terminal: boolean;
   readonly colors: boolean;
@@ -44,6 +46,7 @@ export async function runPrompt(options: PromptOptions): Promise<number | string
   if (options.file !== undefined) {
     const refused = load(prompt, options.file);
     if (refused !== undefined) return refused;
+    options.errors.write(takeWarnings(prompt.session));
   }
   const lines = openLines(prompt);
   const ask = (text: string): void => {
@@ -85,7 +88,10 @@ function addLine(prompt: Prompt, line: string): boolean {
 function finish(prompt: Prompt): void {
   const whole = prompt.typed.trim();
   prompt.typed = "";
-  if (whole !== "" && !/^--.*$/.test(whole)) prompt.options.output.write(`${answer(prompt, whole)}\n`);
+  if (whole === "" || /^--.*$/.test(whole)) return;
+  const text = answer(prompt, whole);
+  prompt.options.errors.write(takeWarnings(prompt.session));
+  prompt.options.output.write(`${text}\n`);
 }
 
 function openLines(prompt: Prompt): Interface {

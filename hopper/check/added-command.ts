@@ -25,9 +25,8 @@ export function rulesOfAddedCommand(module: CheckedModule, rules: number): numbe
  */
 export function checkAddedCommand(module: CheckedModule, text: string, rules: number): CoreCommand | undefined {
   return underRules(rulesOfAddedCommand(module, rules), () => {
-    const { tree, diagnostics, misleading } = parseModule(`${beforeCommand}${text}`);
-    // The command is a query, whose first line has lost its indentation. It cannot write, so the order of its fields hardly matters.
-    if (misleading.some(({ code }) => code === "long-default")) return undefined;
+    // The command is a query, which changes nothing, so misleading spellings are accepted.
+    const { tree, diagnostics } = parseModule(`${beforeCommand}${text}`);
     const [node, another] = tree.declarations;
     if (diagnostics.length > 0 || tree.uses.length > 0 || node?.kind !== "command" || another !== undefined)
       return undefined;

@@ -8,7 +8,8 @@ import type { Diagnostic } from "./report.ts";
 const codes = ["indentation", "long-default", "field-order"] as const;
 
 /** Follows a warning. */
-export const misleadingNotice = "rules 6 refuse this, and older rules do not run it as it appears";
+export const misleadingNotice =
+  "new clusters refuse this module, since rules 6 refuse this spelling; follow the hint, or create the cluster with `juno init --rules 5`";
 
 export function misleading(code: (typeof codes)[number], span: Span, message: string, hint: string): Diagnostic {
   return { code, message, span, hint, related: [] };

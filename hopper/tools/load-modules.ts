@@ -5,6 +5,8 @@ import { type Checked, checkModule } from "../check/module.ts";
 import { parseModule } from "../check/reader/parse.ts";
 import type { Diagnostic } from "../check/report.ts";
 import { newestRules } from "../ir/rules.ts";
+import { layoutWarnings } from "./layout-warnings.ts";
+import { findLostUpdates } from "./lost-updates.ts";
 
 export type Source = {
   /** The name of the source for people. It identifies the source. */
@@ -19,7 +21,7 @@ export type LoadedModule = Source & {
   readonly module: CheckedModule;
   /** Its direct imports. */
   readonly uses: readonly LoadedModule[];
-  /** Its misleading spellings. If it has any, it was checked under rules 5, and later rules refuse to publish it. */
+  /** Its misleading spellings. If `isMisleading` holds for one, the module was checked under rules 5, and later rules refuse to publish it. */
   readonly warnings: readonly Diagnostic[];
 };
 
@@ -108,7 +110,8 @@ function readModule(
   const uses = new Map<string, LoadedModule>();
   const inRing = new Set<string>();
   let isWhole = true;
-  for (const { path, hash } of parseModule(source.text).tree.uses) {
+  const parsed = parseModule(source.text);
+  for (const { path, hash } of parsed.tree.uses) {
     const found = library.find(path.name, source);
     if (found === undefined) continue;
     if (library.known.get(found.file) === "loading") {
@@ -126,13 +129,21 @@ function readModule(
   const checkUnder = (rules: number): Checked =>
     checkModule(source.text, pathOf(source.text) ?? "", (path) => uses.get(path)?.module, rules);
   const checked = checkUnder(newestRules);
-  const warnings = checked.ok ? [] : checked.diagnostics.filter(isMisleading);
-  const loadedAs = (module: CheckedModule): LoadedModule => ({ ...source, module, uses: [...uses.values()], warnings });
+  const misleading = checked.ok ? [] : checked.diagnostics.filter(isMisleading);
+  const loadedAs = (module: CheckedModule): LoadedModule => {
+    const warnings = [...misleading, ...layoutWarnings(source.text, parsed), ...findLostUpdates(parsed.tree)];
+    return {
+      ...source,
+      module,
+      uses: [...uses.values()],
+      warnings: warnings.sort((a, b) => a.span.start - b.span.start),
+    };
+  };
   if (checked.ok) return loadedAs(checked.module);
   let older: Checked = checked;
   for (let rules = newestRules - 1; rules >= 3; rules--)
     if (!older.ok && older.diagnostics.every(isAcceptedEarlier)) older = checkUnder(rules);
-  if (older.ok && warnings.length === checked.diagnostics.length) return loadedAs(older.module);
+  if (older.ok && misleading.length === checked.diagnostics.length) return loadedAs(older.module);
   const hintOf = (found: Diagnostic): Diagnostic => {
     if (found.code !== "unknown-module" || found.hint !== undefined) return found;
     const isRing = [...inRing].some((path) => found.message.includes(path));

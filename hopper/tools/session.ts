@@ -16,7 +16,7 @@ import {
   type Source,
 } from "./load-modules.ts";
 import { ofPiece } from "./of-piece.ts";
-import { showDiagnostics } from "./show-diagnostics.ts";
+import { showDiagnostics, showWarnings } from "./show-diagnostics.ts";
 
 export type Let = { readonly name: string; readonly text: string };
 
@@ -36,6 +36,8 @@ export type Session = {
   readonly past: Past[];
   /** The most gas that a line may use. */
   readonly gasLimit: number;
+  /** About the module or the last line, until `takeWarnings` has returned them. */
+  warnings: string;
 };
 
 export type Past = {
@@ -94,7 +96,25 @@ export function startSession(
     install(machine, lowerModule(module, machine.rules), module.core.imports);
   const base = loaded.module;
   const { hash: lineage } = base.module;
-  return { machine, library, base, lineage, lets: [], signers: [], time: undefined, past: [], gasLimit };
+  return {
+    machine,
+    library,
+    base,
+    lineage,
+    lets: [],
+    signers: [],
+    time: undefined,
+    past: [],
+    gasLimit,
+    warnings: showWarnings(base, color),
+  };
+}
+
+/** The warnings that were not shown yet, ready for printing; "" if there are none. */
+export function takeWarnings(session: Session): string {
+  const { warnings } = session;
+  session.warnings = "";
+  return warnings;
 }
 
 /** Compiles the module with another text. Reports the errors in `line`, which starts at `offset`. */
@@ -110,12 +130,12 @@ export function compileLine(session: Session, text: string, line: string, offset
     });
     return { refused: shown.join("\n") };
   }
-  // As in a query, the indentation of a line is not the author's.
-  const misleading = loaded.module.warnings.filter(
-    ({ code, span }) => code !== "indentation" && offset <= span.start && span.start < offset + line.length,
+  // The first line of an expression has an indentation that is not the author's.
+  const ignored = text[offset - 1] === "\n" ? [] : ["indentation", "tabs"];
+  const warnings = loaded.module.warnings.filter(
+    ({ code, span }) => !ignored.includes(code) && offset <= span.start && span.start < offset + line.length,
   );
-  if (misleading.length > 0)
-    return { refused: showDiagnostics("line", line, ofPiece(misleading, line.length, offset)) };
+  session.warnings = showWarnings({ file: "line", text: line, warnings: ofPiece(warnings, line.length, offset) });
   for (const { module } of loaded.imports) {
     if (!machine.modules.has(module.hash)) install(machine, lowerModule(module, machine.rules), module.core.imports);
   }

@@ -1,5 +1,5 @@
 /** Shows the errors of a module to people: position, underlined source, expectation and hint. */
-import { misleadingNotice } from "../check/misleading.ts";
+import { isMisleading, misleadingNotice } from "../check/misleading.ts";
 import type { Diagnostic } from "../check/report.ts";
 import type { Span } from "../core/term.ts";
 import { showCharacter } from "./columns.ts";
@@ -40,9 +40,13 @@ export function showDiagnostics(
 }
 
 /** The warnings about a module, with a line feed at the end; "" if it has none. */
-export function showWarnings({ file, text, warnings }: LoadedModule, color = false): string {
+export function showWarnings(
+  { file, text, warnings }: Pick<LoadedModule, "file" | "text" | "warnings">,
+  color = false,
+): string {
   if (warnings.length === 0) return "";
-  return `${showDiagnostics(file, text, warnings, { color, severity: "warning" })}\n${file}: ${misleadingNotice}\n`;
+  const notice = warnings.some(isMisleading) ? `${file}: ${misleadingNotice}\n` : "";
+  return `${showDiagnostics(file, text, warnings, { color, severity: "warning" })}\n${notice}`;
 }
 
 function showOne(file: string, lines: Lines, found: Diagnostic, paint: Paint, severity: string): string {

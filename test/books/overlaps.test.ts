@@ -437,34 +437,33 @@ test.serial("growing exports among postings by hand stop exactly if an identifie
   t.true(stops > 0, "the histories have changed identifiers");
 });
 
-test.serial(
-  "pages in either order lose no fare unnamed, and stop only if they are cut between equal fares",
-  async (t) => {
-    let lost = 0;
-    const holds = fc.asyncProperty(
-      week,
-      fc.integer({ min: 3, max: 5 }),
-      fc.boolean(),
-      async (truth, size, isNewestFirst) => {
-        const rows = isNewestFirst ? truth.toReversed() : truth;
-        for (const titles of forms) {
-          const book = await bookWithOpening();
-          for (let at = 0; at < rows.length; at += size) {
-            const page = rows.slice(at, at + size);
-            const hasTwin = (row) =>
-              titles !== ids && rows.slice(0, at).some(({ day, amount }) => day === row.day && amount === row.amount);
-            const before = await book.balance();
-            const { code, stderr } = await loadRows(book, titles, page);
-            const named = [...stderr.matchAll(/warning: line (\d+) is taken/g)].map(([, line]) => page[line - 2]);
-            lost += named.length;
-            t.true(code === 0 || page.some(hasTwin), `${titles}\n${stderr}`);
-            t.is(await book.balance(), code === 0 ? before + sumOf(page) - sumOf(named) : before, stderr);
-            if (code !== 0) break;
-          }
+test.serial("pages in either order lose no fare unnamed, and stop only if the cut leaves a doubt", async (t) => {
+  let lost = 0;
+  const holds = fc.asyncProperty(
+    week,
+    fc.integer({ min: 3, max: 5 }),
+    fc.boolean(),
+    async (truth, size, isNewestFirst) => {
+      const rows = isNewestFirst ? truth.toReversed() : truth;
+      for (const titles of forms) {
+        const book = await bookWithOpening();
+        for (let at = 0; at < rows.length; at += size) {
+          const page = rows.slice(at, at + size);
+          const hasTwin = (row) =>
+            titles !== ids && rows.slice(0, at).some(({ day, amount }) => day === row.day && amount === row.amount);
+          const before = await book.balance();
+          const { code, stderr } = await loadRows(book, titles, page);
+          const named = [...stderr.matchAll(/warning: line (\d+) is taken/g)].map(([, line]) => page[line - 2]);
+          lost += named.length;
+          // With balances, a later payment of the page's last day looks like one whose amount the bank has changed.
+          const endsWithinDay = titles.endsWith("Balance") && isNewestFirst && rows[at - 1]?.day === page[0].day;
+          t.true(code === 0 || page.some(hasTwin) || endsWithinDay, `${titles}\n${stderr}`);
+          t.is(await book.balance(), code === 0 ? before + sumOf(page) - sumOf(named) : before, stderr);
+          if (code !== 0) break;
         }
-      },
-    );
-    await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
-    t.true(lost > 0, "some pages end between equal fares");
-  },
-);
+      }
+    },
+  );
+  await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
+  t.true(lost > 0, "some pages end between equal fares");
+});

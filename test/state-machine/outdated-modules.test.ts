@@ -101,7 +101,7 @@ command go (n : Nat) =\n  ${body}\n`;
     const hashes = [first, first.restored()].map(({ send, ask, restored }) => {
       t.is(send("eve", go).text, before);
       t.true(send("bank", publish(source("other"))).text.includes(flaw));
-      t.regex(ask("old\nget seen[1] or 0 + 1"), /does not check at 1:16: .* needs parentheses/);
+      t.regex(ask("old\nget seen[1] or 0 + 1"), /^1 for/);
       t.regex(ask("old\nlet a = 1\n      a + 1"), /^2 for/);
       // Queries of one form share their compiled code.
       const sums = ["1 + 0.5", "1 + 5", "2 + 0.5"].map((sum) => ask(`old\n${sum}`).split(" ")[0]);

@@ -30,7 +30,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "hopper/tools/editor",
       "hopper/values/changed",
       "pages/help/{contracts,hopper}",
-      "state-machine/total/{bounds,log-alone,prices}",
+      "state-machine/total/{bounds,log-alone,prices,stored-prices}",
     ],
     together: [
       "cluster/application",

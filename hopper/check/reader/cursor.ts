@@ -12,6 +12,8 @@ export type Cursor = {
   readonly found: Diagnostic[];
   /** From rules 6 on: see misleading.ts. */
   readonly misleading: Diagnostic[];
+  /** Misleading lines that all rules accept. Only the tools report them. */
+  readonly secondLines: Diagnostic[];
   /** The `else`s of `if`s that start a line, in the order in which their branches end. `endAt` is the position behind the branch. */
   readonly elses: { readonly token: Token; readonly endAt: number }[];
   /** The depth of the expression in front of the braces of a `for` or `match`, while it is read. */
@@ -28,7 +30,7 @@ const nestingMax = 256;
 const mistakesMax = 100;
 
 export function startCursor(tokens: readonly Token[]): Cursor {
-  return { tokens, at: 0, depth: 0, found: [], misleading: [], elses: [] };
+  return { tokens, at: 0, depth: 0, found: [], misleading: [], secondLines: [], elses: [] };
 }
 
 export function peek(cursor: Cursor, ahead = 0): Token {

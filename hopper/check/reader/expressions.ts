@@ -35,6 +35,7 @@ import {
   reportDanglingElse,
   reportLineUnderElse,
   reportSecondLine,
+  warnOfSecondLine,
 } from "./indentation.ts";
 import { readNumber, readText, readTime } from "./literals.ts";
 import { isConstructor, readPattern } from "./patterns.ts";
@@ -335,12 +336,14 @@ function readIf(cursor: Cursor, start: number): Expr {
     const isBraced = is(cursor, "{");
     no = readBranch(cursor, () => readExpr(cursor));
     (isBare ? refuseSecondLine : reportSecondLine)(cursor, ifAt, noAt);
+    warnOfSecondLine(cursor, ifAt, noAt);
     if (!isBraced) reportLineUnderElse(cursor, noAt - 1);
     if (token.starts) cursor.elses.push({ token, endAt: cursor.at });
   } else {
     refuseDanglingElse(cursor, yesAt);
     reportDanglingElse(cursor, ifAt, yesAt);
     refuseSecondLine(cursor, ifAt, yesAt);
+    warnOfSecondLine(cursor, ifAt, yesAt);
   }
   return { kind: "if", condition, yes, no, span: { start, end: endOf(cursor) } };
 }

@@ -1,5 +1,6 @@
 /** Indentation has no meaning. But code could be indented so that readers see another program, and that is refused. */
 import { misleading } from "../misleading.ts";
+import type { Diagnostic } from "../report.ts";
 import { type Cursor, is, peek, reportMisleading } from "./cursor.ts";
 import type { Token } from "./tokens.ts";
 
@@ -34,6 +35,22 @@ export function reportLineUnderElse(cursor: Cursor, elseAt: number): void {
 /** The same for a branch after `else` that is an expression, which rules up to 5 accept. */
 export function reportSecondLine(cursor: Cursor, ifAt: number, branchAt: number): void {
   if (hasSecondLine(cursor, ifAt, branchAt)) reportIndentation(cursor, peek(cursor), secondLine);
+}
+
+/** The same for a branch within a later line of its `if`, such as one that starts with `then`. All rules accept that. */
+export function warnOfSecondLine(cursor: Cursor, ifAt: number, branchAt: number): void {
+  const { tokens, secondLines } = cursor;
+  const { kind, text, starts, column, span } = peek(cursor);
+  const startsStatement = starts && kind !== "end" && !closing.has(text) && text !== "then";
+  if (!startsStatement || tokens[branchAt]?.text === "{" || secondLines.at(-1)?.span === span) return;
+  const first = tokens.slice(ifAt + 1, branchAt + 1).findLast((token) => token.starts);
+  if (first !== undefined && column > first.column)
+    secondLines.push({ code: "second-line", ...secondLine, span, related: [] });
+}
+
+/** True for all that this file reports. */
+export function isAboutLayout({ code, message }: Diagnostic): boolean {
+  return code === "indentation" || message === secondLine.message || message === danglingElse.message;
 }
 
 function hasSecondLine(cursor: Cursor, ifAt: number, branchAt: number): boolean {

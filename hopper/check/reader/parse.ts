@@ -28,6 +28,8 @@ export type Parsed = {
   readonly diagnostics: readonly Diagnostic[];
   /** Empty before rules 6. These leave the tree whole. */
   readonly misleading: readonly Diagnostic[];
+  /** Misleading lines that all rules accept. */
+  readonly secondLines: readonly Diagnostic[];
 };
 
 export function parseModule(source: string): Parsed {
@@ -40,7 +42,7 @@ export function parseModule(source: string): Parsed {
     declarations: [],
     span: nowhere,
   };
-  if (tokens.length === 0) return { tree: empty, diagnostics: wrong, misleading: [] };
+  if (tokens.length === 0) return { tree: empty, diagnostics: wrong, misleading: [], secondLines: [] };
   const cursor = startCursor(tokens);
   const read = <T>(part: () => T): T | null => {
     try {
@@ -68,7 +70,12 @@ export function parseModule(source: string): Parsed {
     });
   }
   const tree = { ...empty, ...head, uses, declarations, span: { start: 0, end: source.length } };
-  return { tree, diagnostics: together(source, wrong, cursor.found), misleading: cursor.misleading };
+  return {
+    tree,
+    diagnostics: together(source, wrong, cursor.found),
+    misleading: cursor.misleading,
+    secondLines: cursor.secondLines,
+  };
 }
 
 /** Sorts diagnostics by position, without those that follow from a wrong character on the same line. */

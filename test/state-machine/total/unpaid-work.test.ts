@@ -219,3 +219,34 @@ test("a query pays for a large result from rules 6 on", (t) => {
   t.regex(ask(host, "a", "shared(eight(true))"), /^Fault OutOfGas/);
   for (const asked of [old, host]) t.regex(ask(asked, "a", "shared(eight(eight(true)))"), /^Fault (TooLarge|OutOfGas)/);
 });
+
+test("a query lists as many keys and rows as under rules 5", (t) => {
+  const votes = `table votes : (poll : Nat, voter : Principal) => Bool
+table ballots : Nat => List(Bool)
+command fill (at : Nat) =
+  let ballot = for _ in range(100), all = [] { append(all, true) }
+  for i in range(1700) {
+    put votes[1, role(self, showInt(at + i))] = true
+    put ballots[at + i] = ballot
+  }`;
+  const [old, host] = [hostWith(votes, 5), hostWith(votes)];
+  for (const asked of [old, host])
+    for (let i = 0; i < 6; i++) t.like(apply(asked, call("a", "fill", 1700 * i)), { ok: true });
+  const ballots =
+    "for i in range(50), all = [] { append(all, for j in range(60), some = [] { append(some, get ballots[60 * i + j]) }) }";
+  for (const query of ["scan votes[1] limit 9600", ballots]) {
+    const [before, now] = [old, host].map((asked) => ask(asked, "a", query).split(" for "));
+    t.regex(before?.[0] ?? "", /^\[/);
+    t.is(now?.[0], before?.[0]);
+    t.true(Number.parseInt(now?.[1] ?? "", 10) > 1_000_000);
+  }
+  for (const asked of [old, host]) t.regex(ask(asked, "a", "scan votes[1] limit 10200"), /^Fault OutOfGas/);
+});
+
+test("a query may have an operator after `or`", (t) => {
+  const host = hostWith("table rates : Nat => Nat\nfn monthly () -> Nat = 15");
+  t.regex(ask(host, "a", "get rates[1] or 12 * monthly()"), /^180 for/);
+  // These two are checked together with their module.
+  t.regex(ask(host, "a", "(get rates[1] or 12 * monthly(), monthly)"), /^\(180,/);
+  t.regex(ask(host, "a", "get rates[1] or 12 * weekly()"), /does not check at 1:22: .*weekly/);
+});
