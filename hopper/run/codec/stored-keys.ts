@@ -10,7 +10,7 @@ import { type MapEntry, principal, type Value } from "../value.ts";
 import { newCopy, textOfRange } from "./byte-strings.ts";
 import { bytesOfText, head } from "./canonical.ts";
 import { decodeFree, freeKinds } from "./decode-free.ts";
-import { afterHead, lengthAt } from "./heads.ts";
+import { afterHead, lengthAt, majorAt } from "./heads.ts";
 import { type OfShape, perShape } from "./per-shape.ts";
 import { type Input, refuse } from "./read-scalars.ts";
 
@@ -198,11 +198,11 @@ function isOneByte(lead: number): boolean {
 function translateOneByteItems(bytes: Uint8Array, at: number, most: number, kind: number, written: number): number {
   if (written + 3 * most > limits.valueBytes) refuse("too large");
   const view = outputView;
-  const prefix = pairHead | (kind << 8);
+  const prefix = pairHead + kind * 0x100;
   for (let i = 0; i < most; i++) {
     const lead = bytes[at + i] ?? 0;
     if (!isOneByte(lead)) return i;
-    view.setInt32(written + 3 * i, prefix | (lead << 16), true);
+    view.setInt32(written + 3 * i, prefix + lead * 0x10000, true);
   }
   return most;
 }
@@ -213,7 +213,7 @@ function reach(depth: number): void {
 }
 
 function afterScalar(bytes: Uint8Array, at: number): number {
-  const major = (bytes[at] ?? 0) >> 5;
+  const major = majorAt(bytes, at);
   if (major === 6) return afterTagged(bytes, at);
   return afterHead(bytes, at) + (major === 2 || major === 3 ? lengthAt(bytes, at) : 0);
 }
