@@ -1,6 +1,6 @@
 /** The command line of scripts/run-tests.ts. */
 import { parseArgs } from "node:util";
-import { engineFolders, type Selection } from "./selection.ts";
+import { engineFolders, type Selection, selectFiles } from "./selection.ts";
 import { areas } from "./slow-files.ts";
 
 const areaNames = Object.keys(areas);
@@ -60,6 +60,8 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     areas: names.length > 0 ? names : areaNames,
     part: parsePart(values.part ?? "1/1"),
   } as const;
+  if (values.part !== undefined && selectFiles(selection).length === 0)
+    throw new Error(`--part ${values.part} has no file: use fewer parts`);
   return { selection, files, flags: values };
 }
 

@@ -52,7 +52,8 @@ function filesOfTier({ tier, areas: names = Object.keys(areas) }: Selection): st
   if (tier === "repeats") return matching(repeats);
   const slow = areasByFile();
   if (tier === "slow") return [...slow].filter(([, area]) => names.includes(area)).map(([file]) => file);
-  const elsewhere = new Set([...slow.keys(), ...matching(repeats)]).difference(new Set(matching(inBoth)));
+  const elsewhere = new Set([...slow.keys(), ...matching(repeats)]);
+  for (const file of matching(inBoth)) elsewhere.delete(file);
   const patterns = tier === "engine" ? engineFolders.map((folder) => `${folder}/**/*`) : ["**/*"];
   return matching(patterns).filter((file) => !elsewhere.has(file));
 }

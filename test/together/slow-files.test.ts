@@ -72,6 +72,7 @@ test("the engine's tests are the quick ones of its folders", (t) => {
 
 test("a wrong area or part is refused", (t) => {
   t.throws(() => parse("--slow benches"), { message: "benches is neither a test file nor an area" });
+  t.throws(() => parse("--slow bench --part 999/999"), { message: /use fewer parts/ });
   t.throws(() => parse("bench"), { message: /--slow bench$/ });
   t.throws(() => parse("--slow bench test/a.test.ts"), { message: /cannot be combined/ });
   for (const part of ["0/4", "5/4", "1/0", "2", "1.5/4"])
