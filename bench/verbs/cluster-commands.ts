@@ -97,12 +97,10 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
     flags: {
       ...sweepFlags,
       ...extentFlags,
+      seconds: secondsFlag("Seconds of each flood (10; under a fault 20)"),
       ...clientFlags,
       ...workloadFlags,
-      fault: namesFlag(
-        "Compare the rates without and with each of these faults, which last 20 seconds unless --seconds is given",
-        faultNames,
-      ),
+      fault: namesFlag("Rates under these faults", faultNames),
       batched: {
         kind: "boolean",
         brief: "Send client batches, not single commands",
@@ -168,7 +166,7 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
         placeholder: "count",
         default: "500",
       },
-      fault: namesFlag("The faults, each on a cluster of its own (kill)", faultNames),
+      fault: namesFlag("Faults (kill)", faultNames),
       regions: sweepFlags.regions,
       warmUp: extentFlags.warmUp,
       threads: threadsFlag,

@@ -73,6 +73,15 @@ test.serial("two runs of an application, drawn and compared", async (t) => {
   t.true(existsSync(join(reader.folder, "both/plot.png")));
 });
 
+test.serial("a lying leader, and the rates under two faults", async (t) => {
+  const [liar = ""] = section("Faulty members");
+  t.deepEqual(await seriesOf(t, liar, "--quick --rate 50", "liar", "time until the leader was replaced"), [
+    "equivocate",
+  ]);
+  const [rates = ""] = section("Rates under faults");
+  t.deepEqual(await seriesOf(t, rates, "--quick", "shares", "share of the rate"), ["freeze", "noisy-client"]);
+});
+
 test.serial("a running cluster", async (t) => {
   await run(reader, "juno up -n 1 --detach");
   const series = await seriesOf(t, section("A running cluster").join(""), `${small} --yes`, "running", "rate");
