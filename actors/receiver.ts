@@ -24,11 +24,12 @@ import { type Post, tally, unreachable } from "./mailbox.ts";
 import type { Question } from "./reader.ts";
 import {
   accountOf,
-  balanceMax,
   charge,
+  chargeWaste,
   clientAccountId,
   createAccounts,
   deliveryCost,
+  forgiveAll,
   pay,
   payForCommit,
   payForTime,
@@ -84,7 +85,7 @@ export type Mail =
   | { readonly kind: "later"; readonly passedMs: number }
   | { readonly kind: "committedUpTo"; readonly index: LogIndex; readonly bytes: number }
   /** Costs that frames caused in another actor, by account. */
-  | { readonly kind: "charge"; readonly charges: readonly (readonly [account: number, cost: number])[] }
+  | { readonly kind: "charge"; readonly charges: readonly (readonly [account: number, cost: number, waste?: number])[] }
   /** This node has entered a term, or learned its leader. */
   | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined }
   /** While this is on, the leader cuts no small batch, so commands may wait unchecked. */
@@ -152,7 +153,11 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       forgetCommitted(state.votes, mail.index);
       return [];
     case "charge":
-      for (const [id, cost] of mail.charges) charge(state.accounts, accountOf(state.accounts, id), cost);
+      for (const [id, cost, waste = 0] of mail.charges) {
+        const account = accountOf(state.accounts, id);
+        charge(state.accounts, account, cost);
+        chargeWaste(state.accounts, account, waste);
+      }
       return [];
     case "term":
       state.votes.term = mail.term;
@@ -230,7 +235,7 @@ function disownOldKeys(state: State, before: ReadonlyMap<ClientId, Uint8Array>):
   for (const [client, key] of members.clients) {
     if (sameBytes(key, before.get(client) ?? key)) continue;
     replaced.add(client);
-    for (const greeted of [false, true]) pay(accountOf(accounts, clientAccountId(client, greeted)), 2 * balanceMax);
+    for (const greeted of [false, true]) forgiveAll(accounts, accountOf(accounts, clientAccountId(client, greeted)));
   }
   for (const [connection, { client }] of clients.known) {
     if (!replaced.has(client)) continue;
@@ -339,6 +344,10 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
 function passQuestions(state: State, questions: Unpacked["questions"]): readonly Post[] {
   let index = 0;
   for (const { node, ...question } of questions) {
+    if (node === helloIdOfKeepAlives(state.config.self)) {
+      state.io.keepAlive?.(question.connection);
+      continue;
+    }
     // Otherwise another node could use up what this client may read here, by replaying its requests.
     if (node !== state.config.self) {
       tally(state.rejects, `${question.about} request to another node`);

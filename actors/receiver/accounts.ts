@@ -4,6 +4,9 @@
  *
  * Accounts have two incomes: a small part of the time that passes, and with each commit what it costs to deliver its
  * entries. So useful traffic pays for itself at any speed, and useless traffic is bounded.
+ *
+ * Some costs of a client are *waste*: failed checks, and answers that it has had several times. Commits do not pay for those,
+ * and all clients share one small allowance for them.
  * Source: docs/internals/flow-control.md, Accounts.
  */
 import type { ClientId, NodeId } from "../../wire/types.ts";
@@ -14,12 +17,18 @@ export type Account = {
   left: number;
   /** It is in `used`. */
   isUsed: boolean;
+  /** A client's waste that time has not paid for yet. */
+  wasted: number;
+  /** Its waste is above its part of `wasteMax`. */
+  isWasteful: boolean;
 };
 
 export type Accounts = {
   readonly byId: Map<number, Account>;
   /** All that are not full: income goes to these only, however many members there are. */
   used: Account[];
+  /** All that have unpaid waste. */
+  readonly wasting: Set<Account>;
 };
 
 /** Estimates in microseconds of one core. Bytes cost about twice their time, for the memory that they hold. */
@@ -34,6 +43,8 @@ export const costs = {
   byteVerified: 0.012,
   /** An invalid signature spoils its batch, which is then verified in parts. */
   failedCheck: 200,
+  /** The search for it also checks its neighbours one by one. */
+  failedBlock: 1000,
   /** Answering a repeated command: finding its result, each read of the file of results, and each byte sent. */
   repeat: 20,
   fileRead: 10,
@@ -52,6 +63,13 @@ export const voteReserve: number = balanceMax / 2;
 const ofAllPeers = 0.1;
 const ofOnePeerMin = 0.01;
 const ofOthers = 0.03;
+
+/** The waste that all clients together may cause at once: a twentieth of the shortest election timeout. */
+export const wasteMax = 50_000;
+/** However many others waste, a client may repeat some thirty small commands needlessly. */
+export const wasteOfOneMin = 2000;
+/** The part of one processor's time that pays for the waste of all clients. */
+const ofAllWaste = 0.02;
 
 /** The cost of a small command that comes in a signed message of its own. */
 export const deliveryCost: number = costs.frame + 2 * (costs.item + costs.command);
@@ -76,13 +94,13 @@ export function isPeerAccount(id: number): boolean {
 }
 
 export function createAccounts(): Accounts {
-  return { byId: new Map(), used: [] };
+  return { byId: new Map(), used: [], wasting: new Set() };
 }
 
 export function accountOf({ byId }: Accounts, id: number): Account {
   const known = byId.get(id);
   if (known !== undefined) return known;
-  const account = { id, left: balanceMax, isUsed: false };
+  const account = { id, left: balanceMax, isUsed: false, wasted: 0, isWasteful: false };
   byId.set(id, account);
   return account;
 }
@@ -91,6 +109,33 @@ export function charge({ used }: Accounts, account: Account, cost: number): void
   account.left = Math.max(account.left - cost, -balanceMax);
   if (!account.isUsed) used.push(account);
   account.isUsed = true;
+}
+
+/** Counts a cost as waste too. Peers have no such limit, since their connections carry votes. */
+export function chargeWaste(accounts: Accounts, account: Account, cost: number): void {
+  if (!isPeerAccount(account.id)) setWasted(accounts, account, Math.min(account.wasted + cost, balanceMax));
+}
+
+function setWasted({ wasting }: Accounts, account: Account, wasted: number): void {
+  if (wasted > 0) wasting.add(account);
+  else wasting.delete(account);
+  account.wasted = Math.max(wasted, 0);
+  account.isWasteful = wasted > Math.max(wasteMax / wasting.size, wasteOfOneMin);
+}
+
+/** The shortest time that pays for this waste. */
+export function msToPayFor(waste: number): number {
+  return waste / (1000 * ofAllWaste);
+}
+
+/** True if the account's owner has to wait for income. */
+export function isInDebt({ left, isWasteful }: Account): boolean {
+  return left < 0 || isWasteful;
+}
+
+export function forgiveAll(accounts: Accounts, account: Account): void {
+  account.left = balanceMax;
+  setWasted(accounts, account, 0);
 }
 
 export function pay(account: Account, amount: number): void {
@@ -104,6 +149,8 @@ export function payForTime(accounts: Accounts, passedMs: number, peers: number):
     account.isUsed = account.left < balanceMax;
   }
   accounts.used = accounts.used.filter(({ isUsed }) => isUsed);
+  const forWaste = (passedMs * 1000 * ofAllWaste) / accounts.wasting.size;
+  for (const account of accounts.wasting) setWasted(accounts, account, account.wasted - forWaste);
 }
 
 /** Any member may have delivered the committed entries, and honest ones repeat some. */

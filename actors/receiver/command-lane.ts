@@ -22,7 +22,7 @@ import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
-import { type Account, type Accounts, charge, costs, isPeerAccount, voteReserve } from "./accounts.ts";
+import { type Account, type Accounts, charge, costs, isInDebt, isPeerAccount, voteReserve } from "./accounts.ts";
 import { type CommandPart, partsOf, roomOfRow } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { type Running, tasksPerLaneMax } from "./lanes.ts";
@@ -116,7 +116,7 @@ export function addFromClient(lane: CommandLane, arrival: Arrival): boolean {
 export function mustHold({ memory, held }: CommandLane, arrival: Arrival): boolean {
   const { connection, payer } = arrival;
   const line = lineOf(arrival);
-  if ((payer.left >= 0 && mayTake(memory, line)) || held.has(connection)) return false;
+  if ((!isInDebt(payer) && mayTake(memory, line)) || held.has(connection)) return false;
   held.set(connection, { payer, line });
   return true;
 }
@@ -153,7 +153,7 @@ function add(lane: CommandLane, part: CommandPart, { connection, payer }: Arriva
 export function removeReadable({ held, memory }: CommandLane): readonly number[] {
   if (held.size === 0) return [];
   const readable = [...held].filter(
-    ([, { payer, line }]) => payer.left >= 0 && 2 * (memory.taken.get(line) ?? 0) < memory.free,
+    ([, { payer, line }]) => !isInDebt(payer) && 2 * (memory.taken.get(line) ?? 0) < memory.free,
   );
   for (const [connection] of readable) held.delete(connection);
   return readable.map(([connection]) => connection);
@@ -166,7 +166,7 @@ function count(lane: CommandLane, { admitted, line, memory }: Queued, by: 1 | -1
 }
 
 function mayGo(lane: CommandLane, { client, payer }: Queued): boolean {
-  if (payer.left < (isPeerAccount(payer.id) ? voteReserve : 0)) {
+  if (isPeerAccount(payer.id) ? payer.left < voteReserve : isInDebt(payer)) {
     lane.awaitsIncome = true;
     return false;
   }

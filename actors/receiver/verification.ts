@@ -10,7 +10,7 @@ import type { Body, ClientId, Digest, NodeId, RequestId } from "../../wire/types
 import type { Post } from "../mailbox.ts";
 import type { Question } from "../reader.ts";
 import { mailOfPeer } from "../vote-mail.ts";
-import { type Account, type Accounts, charge, costs } from "./accounts.ts";
+import { type Account, type Accounts, charge, chargeWaste, costs } from "./accounts.ts";
 import type { Admitted, CheckItem } from "./admission.ts";
 import { column, numberAt, rowCount, signatureBytes, signatureFieldBytes } from "./command-rows.ts";
 import { detach } from "./detach.ts";
@@ -170,10 +170,17 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
 
 /** Charges each check that failed to the member that delivered it. To be called after `unpack`. */
 export function chargeFailures(accounts: Accounts, { packed }: Task, { valid }: BatchVerdict): void {
+  // The first failure has made the verifier sum the whole batch again.
+  let spoiled = valid.length * costs.command;
   for (const { admitted, payer, firstCheck, firstCommandCheck } of packed) {
     const end = firstCommandCheck + rowCount(admitted.commands);
-    for (let check = firstCheck; check < end; check++)
-      if (valid[check] !== 1) charge(accounts, payer, costs.failedCheck);
+    for (let check = firstCheck; check < end; check++) {
+      if (valid[check] === 1) continue;
+      charge(accounts, payer, costs.failedCheck);
+      if (valid[check] === overruled) continue;
+      chargeWaste(accounts, payer, costs.failedBlock + spoiled);
+      spoiled = 0;
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { repeatsCostMax } from "../../actors/applier/answer-repeats.ts";
+import { repeatsCostMax, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
 import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
@@ -290,4 +290,29 @@ test("repeats of a large result are bounded and charged to their deliverer, and 
   repeatAs(peerAccountId(2 as NodeId, true));
   receive(state, { kind: "apply", segments: [numbered(2, Array(1000).fill(1))] });
   t.is(answeredBytes(), 0);
+});
+
+test("a client's first repeats are no waste in any order, even if another has repeated its commands", (t) => {
+  for (const [bytes, useful] of [
+    [10, usefulRepeatsMax],
+    [2000, 1],
+  ]) {
+    const { state } = applierAt();
+    const segments = [1, 2, 3].map((request) => numbered(request, [request], new Uint8Array(bytes)));
+    receive(state, { kind: "apply", segments });
+    for (const payer of [8, 7].map((client) => clientAccountId(client, true))) {
+      const requests = segments.toReversed().map((segment) => ({ ...repeated(segment), payer }));
+      const isWaste = () => receive(state, { kind: "repeat", requests })[0].mail.charges[0][2] > 0;
+      t.deepEqual(Array.from({ length: useful + 1 }, isWaste), [...Array(useful).fill(false), true]);
+    }
+  }
+});
+
+test("repeats that are on their way when a client is stopped get no further large answers", (t) => {
+  const { state } = applierAt();
+  const segment = numbered(1, [1], new Uint8Array(64_000));
+  receive(state, { kind: "apply", segments: [segment] });
+  const requests = Array(5).fill({ ...repeated(segment), payer: clientAccountId(7, true) });
+  for (let mail = 0; mail < 100; mail++) receive(state, { kind: "repeat", requests });
+  t.true(state.counters["repeats dropped"] > 450);
 });

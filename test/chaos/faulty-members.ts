@@ -1,91 +1,134 @@
 /**
- * One faulty member in a cluster of four real processes: `node test/chaos/faulty-members.ts [NAME...]`. An honest client
- * must keep half of its rate, honest nodes stay below `megabytesMax`, and a faulty leader is replaced within 10 s. Rates are by the
- * clock, so this needs a quiet machine.
+ * Faulty members in a cluster of four real processes: `node test/chaos/faulty-members.ts [--seconds N] [NAME...]`. It runs in both
+ * layouts, or in the one that JUNO_THREADS_LAYOUT names. An honest client must keep part of its rate in every five seconds, honest nodes
+ * stay below `megabytesMax`, an honest leader stays, and a faulty one is replaced within 10 s. Rates are by the clock, so this needs a
+ * quiet machine.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { noiseEveryMs } from "../../bench/faults/client-faults.ts";
+import type { RawClient } from "../../bench/faults/raw-client.ts";
 import type { JunoClient } from "../../client/client.ts";
-import { layoutOfRun, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
+import { makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
 import { type Fault, faults } from "./member-faults.ts";
 
-const spanMs = 5000;
+const { values, positionals: names } = parseArgs({ options: { seconds: { type: "string" } }, allowPositionals: true });
+const windowMs = 5000;
 const reignMsMax = 10_000;
-/** In a checkout, each further thread of `spread` has its own type stripper and code. */
-const megabytesMax = layoutOfRun === "spread" ? 700 : 400;
+const faultMs = Math.max(1000 * Number(values.seconds ?? 0), reignMsMax + windowMs);
+const pauseMs = 30_000;
+const inFlight = 256;
+/** Parts of the calm rate. */
+const shareMin = { worst: 0.4, last: 0.5, mean: 0.7 };
 const nodes = [0, 1, 2, 3];
 
-/** Commands a second, with four under way at a time. */
-async function rateOf(client: JunoClient, ms: number): Promise<number> {
-  const signal = AbortSignal.timeout(ms);
-  let count = 0;
+/** In a checkout, each further thread of `spread` has its own type stripper and code. */
+const megabytesMax = (layout: string): number => (layout === "spread" ? 700 : 400);
+
+/** Keeps transfers in flight until the client closes. The returned list grows by the time of each answer. */
+async function startFlood(client: JunoClient): Promise<readonly number[]> {
+  const transfer = "transfer(a->b, 1%1)";
+  await Promise.all(client.sendBatch(["CreateAccount a", "CreateAccount b", "AdjustAccount a 100000000%1"]));
+  const answeredAt: number[] = [];
   const keepSending = async (): Promise<void> => {
-    for (; !signal.aborted; count++) await client.send("ObserveAccount a", { signal });
+    for (;;) {
+      await client.send(transfer);
+      answeredAt.push(performance.now());
+    }
   };
-  await Promise.allSettled(Array.from({ length: 4 }, keepSending));
-  return Math.round((count * 1000) / ms);
+  void Promise.allSettled(Array.from({ length: inFlight }, keepSending));
+  return answeredAt;
 }
 
-/** The most memory of an honest node, and the time until one followed another leader. */
+function rateOf(answeredAt: readonly number[], from: number, ms: number): number {
+  return (answeredAt.filter((at) => at >= from && at < from + ms).length * 1000) / ms;
+}
+
+/** Waits until the rate stops rising: that of cold nodes would hide the harm of a fault. */
+async function calmRate(cluster: TestCluster, answeredAt: readonly number[]): Promise<number> {
+  await sleep(windowMs);
+  for (let before = 0; ; ) {
+    // The requests for the status cost as much as during the fault.
+    await watch(cluster, nodes, 0, windowMs);
+    const rate = rateOf(answeredAt, performance.now() - windowMs, windowMs);
+    if (rate <= 1.1 * before) return (rate + before) / 2;
+    before = rate;
+  }
+}
+
+/** The most memory of an honest node, the highest term, and the time until one followed another leader. */
 async function watch(cluster: TestCluster, honest: readonly number[], leader: number, ms: number) {
   const began = performance.now();
-  const seen = { megabytes: 0, reignMs: Number.POSITIVE_INFINITY };
-  while (performance.now() < began + ms) {
+  const seen = { megabytes: 0, term: 0, reignMs: Number.POSITIVE_INFINITY };
+  do {
     for (const status of await Promise.all(honest.map(cluster.status))) {
       seen.megabytes = Math.max(seen.megabytes, Math.round((status?.rssBytes ?? 0) / 2 ** 20));
+      seen.term = Math.max(seen.term, status?.term ?? 0);
       if ((status?.leader ?? leader) !== leader)
         seen.reignMs = Math.min(seen.reignMs, Math.round(performance.now() - began));
     }
     await sleep(500);
-  }
+  } while (performance.now() < began + ms);
   return seen;
 }
 
-async function isHarmless({ name, faulty, withoutQuorum, filler, begin }: Fault): Promise<boolean> {
+async function isHarmless(fault: Fault, layout: string): Promise<boolean> {
+  const { name, faulty, withoutQuorum, hasSecondBurst, filler, begin } = fault;
   await using stack = new AsyncDisposableStack();
-  const cluster = stack.adopt(await makeCluster(4, 2), (made) => made.dispose());
+  const cluster = stack.adopt(await makeCluster(4, 5), (made) => made.dispose());
   const faultFileOf = (node: number): string => join(cluster.layout.dir, `faulty-${node}`);
   const broken = { NODE_OPTIONS: `--import=${new URL("broken-rules.ts", import.meta.url)}`, JUNO_BROKEN_RULES: name };
-  for (const node of nodes) {
-    cluster.start(node, {
-      JUNO_THREADS_LAYOUT: layoutOfRun,
-      JUNO_FAULT_FILE: faultFileOf(node),
-      ...(faulty && broken),
-    });
-  }
+  for (const node of nodes)
+    cluster.start(node, { JUNO_THREADS_LAYOUT: layout, JUNO_FAULT_FILE: faultFileOf(node), ...(faulty && broken) });
   await cluster.leader();
   const client = stack.use(await cluster.client(0));
-  const raw = stack.adopt(await openRawClient(cluster, 1), (opened) => opened.close());
-  if (filler !== undefined) stack.use(setInterval(() => raw.sendToAll(raw.command(filler)), 20));
-  await rateOf(client, spanMs);
-  const calm = await rateOf(client, spanMs);
+  const openRaw = async (number: number): Promise<RawClient> =>
+    stack.adopt(await openRawClient(cluster, number), (opened) => opened.close());
+  const raw = await openRaw(1);
+  const others = await Promise.all([2, 3, 4].map(openRaw));
+  if (filler !== undefined) stack.use(setInterval(() => raw.sendToAll(raw.command(filler)), noiseEveryMs));
+  const answeredAt = await startFlood(client);
+  const calm = await calmRate(cluster, answeredAt);
   const leader = await cluster.leader();
+  const before = await watch(cluster, nodes, leader, 0);
   const culprit = faulty && (faulty === "leader" ? leader : (leader + 1) % nodes.length);
   if (culprit !== undefined) writeFileSync(faultFileOf(culprit), "");
   if (withoutQuorum) for (const node of [2, 3]) await cluster.end(node, "SIGKILL");
-  const act = await begin?.({ cluster, client, raw, leader });
-  if (act !== undefined) stack.use(setInterval(act, 20));
-  const watching = watch(
-    cluster,
-    nodes.filter((node) => node !== culprit),
-    leader,
-    reignMsMax + spanMs,
-  );
-  const atFirst = await rateOf(client, reignMsMax);
-  const later = await rateOf(client, spanMs);
-  const { megabytes, reignMs } = await watching;
+  const act = await begin?.({ cluster, client, raw, others, leader });
+  const began = performance.now();
+  // The first burst is short, so that nodes have read all of it when the second begins.
+  const isPaused = (ms: number): boolean => hasSecondBurst === true && ms > 3 * noiseEveryMs && ms < pauseMs;
+  stack.use(setInterval(() => isPaused(performance.now() - began) || act?.(), noiseEveryMs));
+  const ms = faultMs + (hasSecondBurst ? pauseMs : 0);
+  const honest = nodes.filter((node) => node !== culprit);
+  const { megabytes, term, reignMs } = await watch(cluster, honest, leader, ms);
+
+  // A faulty leader may serve nobody until it is replaced.
+  const fromMs = faulty === "leader" ? Math.min(reignMs, reignMsMax) : 0;
+  const shareOf = (startMs: number, lengthMs: number): number => rateOf(answeredAt, began + startMs, lengthMs) / calm;
+  const starts = Array.from({ length: 1 + (ms - windowMs - fromMs) / 500 }, (_, step) => fromMs + 500 * step);
+  const worst = Math.min(...starts.map((startMs) => shareOf(startMs, windowMs)));
+  const last = shareOf(ms - windowMs, windowMs);
+  const mean = shareOf(fromMs, ms - fromMs);
+  const terms = term - before.term;
+  const isServed = worst >= shareMin.worst && last >= shareMin.last && (faulty !== undefined || mean >= shareMin.mean);
+  const isLedWell = faulty === "leader" ? reignMs <= reignMsMax : terms === 0;
+  const isPassed = (withoutQuorum === true || isServed) && isLedWell && megabytes < megabytesMax(layout);
+  const shares = `${worst.toFixed(2)} at worst, ${mean.toFixed(2)} on average, ${last.toFixed(2)} at last`;
   const office = Number.isFinite(reignMs) ? `replaced after ${reignMs} ms` : "stays";
-  console.log(`${name}: ${calm}/s before, ${atFirst}/s at first, ${later}/s later; ${megabytes} MB; leader ${office}`);
-  const isServed = withoutQuorum === true || 2 * later >= calm;
-  return isServed && megabytes < megabytesMax && (faulty !== "leader" || reignMs <= reignMsMax);
+  const facts = `${Math.round(calm)}/s before, then ${shares}; ${megabytes} MB; ${terms} new terms; leader ${office}`;
+  console.log(`${isPassed ? "" : "FAILED: "}${name} in ${layout}: ${facts}`);
+  return isPassed;
 }
 
-const names = process.argv.slice(2);
 const chosen = faults.filter(({ name }) => names.length === 0 || names.includes(name));
 if (chosen.length < names.length) throw new Error(`the faults are: ${faults.map(({ name }) => name).join(", ")}`);
+const layouts =
+  process.env.JUNO_THREADS_LAYOUT === undefined ? ["single", "spread"] : [process.env.JUNO_THREADS_LAYOUT];
 let failed = 0;
-for (const fault of chosen) if (!(await isHarmless(fault))) failed++;
-console.log(`${chosen.length - failed} passed, ${failed} failed`);
+for (const layout of layouts) for (const fault of chosen) if (!(await isHarmless(fault, layout))) failed++;
+console.log(`${layouts.length * chosen.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

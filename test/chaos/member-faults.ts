@@ -1,4 +1,4 @@
-/** The faults of faulty-members.ts. Client 0 is honest, client 1 is faulty or helps a faulty node. */
+/** The faults of faulty-members.ts. Client 0 is honest, and the others are faulty or help a faulty node. */
 import { connect } from "node:net";
 import { largeRepeats, prepareLargeResult, smallCommand, wrongSignatures } from "../../bench/faults/client-faults.ts";
 import type { RawClient } from "../../bench/faults/raw-client.ts";
@@ -18,6 +18,8 @@ type Stage = {
   readonly cluster: TestCluster;
   readonly client: JunoClient;
   readonly raw: RawClient;
+  /** Three more faulty clients. */
+  readonly others: readonly RawClient[];
   readonly leader: number;
 };
 
@@ -26,6 +28,8 @@ export type Fault = {
   /** The node that breaks the rule of this name (faulty-rules.ts). */
   readonly faulty?: "leader" | "follower";
   readonly withoutQuorum?: true;
+  /** The fault pauses, and then begins again. */
+  readonly hasSecondBurst?: true;
   /** Client 1 sends a command with this payload every 20 ms, also before the fault. */
   readonly filler?: Uint8Array;
   /** Returns what is done every 20 ms from then on. */
@@ -40,6 +44,14 @@ async function sendExpensiveCall({ raw }: Stage): Promise<undefined> {
 async function repeatLargeResult({ client, raw }: Stage): Promise<() => void> {
   await prepareLargeResult(client);
   return largeRepeats(raw);
+}
+
+async function wasteTogether({ client, raw, others }: Stage): Promise<() => void> {
+  await prepareLargeResult(client);
+  const sends = [raw, ...others].map((faulty, at) => (at % 2 === 0 ? wrongSignatures(faulty) : largeRepeats(faulty)));
+  return () => {
+    for (const send of sends) send();
+  };
 }
 
 /** Some 2.5 MB a second, signed with the keys of another cluster. */
@@ -67,6 +79,8 @@ export const faults: readonly Fault[] = [
   { name: "forged-relays", faulty: "follower" },
   { name: "large-repeats", begin: repeatLargeResult },
   { name: "wrong-signatures", begin: async ({ raw }) => wrongSignatures(raw) },
+  { name: "four-clients", begin: wasteTogether },
+  { name: "second-burst", hasSecondBurst: true, begin: wasteTogether },
   { name: "foreign-appends", begin: sendForeignAppends },
   { name: "filler-first", faulty: "leader", filler: smallCommand },
   { name: "padded-batches", withoutQuorum: true, begin: sendPadding },

@@ -16,7 +16,16 @@ export type Judgement = { readonly refused: string } | Unpacked;
 export function judge(entrance: Entrance, frame: Uint8Array): Judgement {
   const admitted = admit(members, entrance, frame);
   if (!admitted.ok) return { refused: admitted.reason };
-  const task = pack([{ admitted: admitted.value, connection: 1, payer: { id: 1, left: 0, isUsed: false } }], "own");
+  const task = pack(
+    [
+      {
+        admitted: admitted.value,
+        connection: 1,
+        payer: { id: 1, left: 0, isUsed: false, wasted: 0, isWasteful: false },
+      },
+    ],
+    "own",
+  );
   return unpack(task, verifier.verifySync(task.batch), members);
 }
 

@@ -55,7 +55,10 @@ function admitBoth(frame: Uint8Array): Verdict {
   const admitted = (["peer", "client"] as const).map((entrance) => admit(members, entrance, frame));
   const passed = admitted.flatMap((one): Admitted[] => (one.ok ? [one.value] : []));
   for (const one of passed) {
-    const { batch } = pack([{ admitted: one, connection: 1, payer: { id: 1, left: 0, isUsed: false } }], "own");
+    const { batch } = pack(
+      [{ admitted: one, connection: 1, payer: { id: 1, left: 0, isUsed: false, wasted: 0, isWasteful: false } }],
+      "own",
+    );
     if (checkCount(batch) !== one.checks.length + one.commands.keys.length)
       throw new Error("a signature that nobody checks");
     const again = one.hints === undefined ? one.frame : withHints(one.frame, one.hints);

@@ -1,0 +1,87 @@
+/** docs/internals/flow-control.md, Accounts: all clients share one small allowance for waste. */
+import test from "ava";
+import {
+  accountOf,
+  chargeWaste,
+  clientAccountId,
+  createAccounts,
+  isInDebt,
+  msToPayFor,
+  payForCommit,
+  payForTime,
+  peerAccountId,
+  wasteMax,
+  wasteOfOneMin,
+} from "../../actors/receiver/accounts.ts";
+import { withWrongSignature } from "../../bench/faults/client-faults.ts";
+import fc from "../properties.ts";
+import { cases } from "../search-size.ts";
+import { commandOf, frameOf } from "../wire/cluster.ts";
+import { receiverBench } from "./receiver-bench.ts";
+
+test("clients that waste all they can stay within one bound in every window, at any rate of commits", (t) => {
+  const attack = fc.record({
+    clients: fc.integer({ min: 1, max: 20 }),
+    cost: fc.integer({ min: 100, max: 5000 }),
+    commits: fc.nat(1000),
+    isOn: fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),
+  });
+  const isBounded = fc.property(attack, ({ clients, cost, commits, isOn }) => {
+    const accounts = createAccounts();
+    const [honest, ...faulty] = Array.from({ length: 1 + clients }, (_, id) =>
+      accountOf(accounts, clientAccountId(id, true)),
+    );
+    return isOn.every((isAttacking) => {
+      let wasted = 0;
+      for (let ms = 0; ms < 5000; ms += 20) {
+        while (isAttacking && !faulty.every(isInDebt)) {
+          for (const account of faulty.filter((other) => !isInDebt(other))) {
+            chargeWaste(accounts, account, cost);
+            wasted += cost;
+          }
+        }
+        payForCommit(accounts, commits, 150 * commits);
+        payForTime(accounts, 20, 3);
+      }
+      chargeWaste(accounts, honest, wasteOfOneMin);
+      return !isInDebt(honest) && msToPayFor(wasted - wasteMax - clients * cost) <= 5000;
+    });
+  });
+  t.notThrows(() => fc.assert(isBounded, { numRuns: cases(30) }));
+});
+
+test("a lone client is stopped just above the allowance, and a peer never", (t) => {
+  const isStopped = (id, waste) => {
+    const accounts = createAccounts();
+    chargeWaste(accounts, accountOf(accounts, id), waste);
+    return isInDebt(accountOf(accounts, id));
+  };
+  t.deepEqual(
+    [-1, 0, 1].map((more) => isStopped(clientAccountId(7, true), wasteMax + more)),
+    [false, false, true],
+  );
+  t.false(isStopped(peerAccountId(1, true), 10 * wasteMax));
+});
+
+test("two batches with wrong signatures stop their client until time has paid for them, and nobody else", (t) => {
+  const bench = receiverBench();
+  const valid = commandOf(7, 1, Uint8Array.of(1));
+  const commands = Array.from({ length: 200 }, (_, at) => (at % 8 === 0 ? withWrongSignature(valid) : valid));
+  const refusedAfter = (mail) => {
+    bench.mail(mail);
+    bench.answerAll();
+    return bench.state.rejects["command with an invalid signature"];
+  };
+  const frame = frameOf({ $case: "commandBatch", value: { client: 7, commands } });
+  t.deepEqual(
+    [1, 2, 3].map(() => refusedAfter({ kind: "frame", entrance: "client", connection: 1, frame })),
+    [25, 50, 50],
+  );
+  t.deepEqual(bench.holds, ["1 held"]);
+  bench.frame("client", commandOf(8, 1, Uint8Array.of(1)), 2);
+  bench.answerAll();
+  t.deepEqual([...bench.posts.at(-1).mail.entries.clients], [8]);
+  bench.mail({ kind: "committedUpTo", index: 100_000, bytes: 0 });
+  t.is(refusedAfter({ kind: "later", passedMs: 20 }), 50);
+  t.is(refusedAfter({ kind: "later", passedMs: 1000 }), 75);
+});
