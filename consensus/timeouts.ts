@@ -6,14 +6,17 @@ import { endorsementsOf } from "../wire/certificate.ts";
 import type { NodeId, Signature, Term, Timeout, TimeoutCertificate } from "../wire/types.ts";
 import { enterTerm } from "./election.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
-import type { State } from "./state.ts";
+import { leaderOf, type State } from "./state.ts";
 import { beginBackoff, drawTimeout, isRecent, leaderGivesUp, seesProgress } from "./timers.ts";
 
 /** Asks everyone for a new term, because there was no progress or because others ask for it. This promises nothing. */
 function askFor(state: State, term: Term): Effect[] {
   state.askedTerm = Math.max(term, state.askedTerm) as Term;
   const value: Timeout = { term: state.askedTerm, node: state.config.self };
-  return [send({ kind: "body", to: "everyone", body: { $case: "timeout", value } })];
+  const message: Outgoing = { kind: "body", to: "everyone", body: { $case: "timeout", value } };
+  // Votes wait for the disk. If the TO of a failed election overtook them, a stalled disk would double the timeouts again and again.
+  const endsElection = state.backoff > 0 && state.failedTerms > 0 && leaderOf(state) === undefined;
+  return [endsElection ? { kind: "write", write: {}, release: [message] } : send(message)];
 }
 
 /** Gives up the current term: asks for the next one, or repeats the request for a higher one. */

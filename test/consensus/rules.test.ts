@@ -339,7 +339,7 @@ test("each term that is entered without progress has twice the time, and silence
   const state = following(1, 1);
   const ticksUntilAsked = (term: number): number => {
     for (let tick = 1; ; tick++)
-      if (messages(step(state, { kind: "tick" })).includes(`TO(${term}) to everyone`)) return tick;
+      if (messages(step(state, { kind: "tick" })).includes(`TO(${term}) to everyone, once durable`)) return tick;
   };
   step(state, { kind: "commands", entries: commands([1]) });
   ticks(state, 10_000);

@@ -77,6 +77,11 @@ function drainLater(life: Life, actor: "log" | "applier"): void {
 }
 
 export function deliver<Name extends ActorName>(life: Life, actor: Name, mail: Mailbox[Name]): void {
+  const { stalledMail, actors } = life.node;
+  if (actor === "log" && stalledMail !== undefined && (actors?.log.writes.length ?? 0) > 0) {
+    stalledMail.push(() => deliver(life, actor, mail));
+    return;
+  }
   if (actor !== "applier" || life.around.load === undefined) {
     pass(life, actor, mail, handle(life, actor, mail));
     return;

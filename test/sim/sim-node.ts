@@ -52,6 +52,8 @@ export type SimNode = {
   actors: Actors | undefined;
   /** Counts restarts: events scheduled before a restart are dropped. */
   life: number;
+  /** While its disk is stalled: the mail that waits for the log's thread. */
+  stalledMail?: (() => void)[] | undefined;
 };
 
 /** When something happens to a piece of mail. */
@@ -129,6 +131,16 @@ export function createNode(id: NodeId, members: Members, slot: number = id, copy
 export function crash(node: SimNode): void {
   node.life++;
   node.actors = undefined;
+}
+
+/** The log's thread hangs in its next write, while the other actors go on. Returns the function that ends the stall. */
+export function stallDisk(node: SimNode): () => void {
+  const waiting: (() => void)[] = [];
+  node.stalledMail = waiting;
+  return () => {
+    node.stalledMail = undefined;
+    for (const deliverNow of waiting) deliverNow();
+  };
 }
 
 /** The present life of each node, or its last one. */
