@@ -139,10 +139,14 @@ export function expectAnswer(state: DialerState): void {
   const isWatched = state.active === undefined || state.trying !== undefined || state.timer !== undefined;
   if (checkMs === undefined || isWatched) return;
   state.heard = false;
-  state.timer = setTimeout(() => {
+  const decide = (): void => {
+    if (state.timer !== timer) return;
     state.timer = undefined;
-    if (!state.heard) connect(state);
-  }, checkMs);
+    if (!state.heard && state.closing === undefined) connect(state);
+  };
+  // After a long task, timers run before sockets are read. The answer may have been waiting there for seconds.
+  const timer = setTimeout(() => (state.heard ? decide() : setImmediate(decide)), checkMs);
+  state.timer = timer;
 }
 
 /** The peer can be reached: frames go out on the new connection, unless the active one is as good. */

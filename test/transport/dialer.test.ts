@@ -281,6 +281,24 @@ test("a peer that sends frames is not checked", async (t) => {
   t.is(listener.stats().accepted, 1);
 });
 
+test.serial("an answer that waits in the socket while this thread is busy prevents the check", async (t) => {
+  const checkMs = 1_000;
+  const onFrame = (connection: Connection, frame: Uint8Array): void => {
+    connection.send(frame);
+    // After the answer is written, and before the next turn reads it.
+    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, checkMs + 50));
+  };
+  const listener = await listen({ address: address("tcp://127.0.0.1:0"), protocol: "pair0", limits, onFrame });
+  t.teardown(() => listener.close());
+  const answered = Promise.withResolvers();
+  const dialer = link(t, listener.address, { protocol: "pair0", checkMs, onFrame: answered.resolve });
+  await waitUntil("it is connected", () => dialer.stats().connected);
+  send(dialer, "one");
+  await answered.promise;
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  t.is(listener.stats().accepted, 1);
+});
+
 test("a peer that restarts just after an answer is found again at once", async (t) => {
   const connections: Connection[] = [];
   const listener = await listen({
