@@ -13,6 +13,7 @@ import { type SigningKey, signWith } from "../pools/signing-key.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import type { InForce } from "../wire/configuration.ts";
 import type { NodeReport } from "../wire/configuration-poll.ts";
+import { helloIdOfKeepAlives } from "../wire/keep-alive.ts";
 import { otherClusterNotice } from "../wire/other-cluster.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
@@ -103,6 +104,7 @@ export function connectOperator(options: OperatorOptions): Operator {
     given: options.urls,
     tls: options.tls,
     hello: identity.hello,
+    keepAliveHello: (node) => identity.hello(helloIdOfKeepAlives(node)),
     onLink: (event) => {
       const { kind, node } = event;
       if (kind === "opened") reached.add(node);

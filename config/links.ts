@@ -6,8 +6,9 @@
 import { addressAt, parseAddress } from "../transport/address.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { type Dialer, type DialerStats, dial } from "../transport/dialer.ts";
+import { keepAlive } from "../wire/keep-alive.ts";
 import { frameBytesMax } from "../wire/limits.ts";
-import type { NodeId } from "../wire/types.ts";
+import { type NodeId, sameBytes } from "../wire/types.ts";
 import { because } from "./files/because.ts";
 
 type LinksConfig = {
@@ -20,6 +21,11 @@ type LinksConfig = {
   readonly checkMs?: number | undefined;
   /** The first frame on each new connection. */
   readonly hello?: (node: NodeId) => Uint8Array;
+  /**
+   * The frame that asks for keep-alives, which `onFrame` then does not get. It is the second on each connection, since the first has to name
+   * the node. Without it, the link to a node that sends nothing is checked.
+   */
+  readonly askKeepAlives?: ((node: NodeId) => Uint8Array | undefined) | undefined;
   readonly onOpen: (node: NodeId) => void;
   readonly onClose: (node: NodeId) => void;
   /** The URLs that the caller chose. Others come from the configuration, and are skipped if they cannot be used. Default: all. */
@@ -120,7 +126,14 @@ function warnOfAddress(reason: string): void {
 function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => boolean): Dialer {
   const parsed = parseAddress(url);
   if (!parsed.ok) throw new Error(`validator ${node}: ${url}: ${parsed.reason}`);
-  return dial({
+  let hasAsked = false;
+  const askOnce = (): void => {
+    const frame = hasAsked ? undefined : config.askKeepAlives?.(node);
+    hasAsked = true;
+    if (frame !== undefined) dialer.send(frame);
+  };
+  const isKeepAlive = (frame: Uint8Array): boolean => config.askKeepAlives !== undefined && sameBytes(frame, keepAlive);
+  const dialer = dial({
     address: parsed.address,
     otherwise: () => addressAt(config.otherwise?.(node)),
     protocol: "pair0",
@@ -130,8 +143,19 @@ function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => bo
     checkMs: config.checkMs ?? checkMs,
     keepMs: 0,
     ...(config.hello === undefined ? {} : { greeting: config.hello(node) }),
-    onOpen: () => isOurs() && config.onOpen(node),
+    onOpen: () => {
+      if (!isOurs()) return;
+      hasAsked = false;
+      if (config.hello !== undefined) askOnce();
+      config.onOpen(node);
+    },
     onClose: () => isOurs() && config.onClose(node),
-    onFrame: (frame) => isOurs() && config.onFrame(node, frame),
+    onFrame: (frame) => isOurs() && !isKeepAlive(frame) && config.onFrame(node, frame),
   });
+  const send = (frame: Uint8Array): boolean => {
+    const isQueued = dialer.send(frame);
+    askOnce();
+    return isQueued;
+  };
+  return { ...dialer, send };
 }

@@ -3,7 +3,7 @@
  * Source: docs/reference/wire-format.md, Keep-alives.
  */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import type { NodeId } from "./types.ts";
+import type { Body, ClientId, LogIndex, NodeId } from "./types.ts";
 
 export const keepAlive: Uint8Array = utf8ToBytes("juno/alive");
 
@@ -12,4 +12,12 @@ const highestHelloId = 0x83ff_ffff;
 /** A client asks for keep-alives by a further HELLO, which names this id instead of the node's. Nodes before 0.7 ignore it. */
 export function helloIdOfKeepAlives(node: NodeId): NodeId {
   return (highestHelloId - node) as NodeId;
+}
+
+/** A follower of the log asks by this request, since a standby or former member may send no HELLO. Nodes before 0.8 ignore it. */
+export function keepAliveRequest(client: ClientId, node: NodeId): Body {
+  return {
+    $case: "configurationRequest",
+    value: { client, node: helloIdOfKeepAlives(node), fromIndex: 0 as LogIndex },
+  };
 }

@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { because } from "../../config/files/because.ts";
-import { type Links, openLinks } from "../../config/links.ts";
+import { checkMs, type Links, openLinks } from "../../config/links.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
 import { readCheckpointIndex } from "../../ledger/snapshots/checkpoint-file.ts";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshots/snapshot-download.ts";
@@ -20,8 +20,9 @@ import type { TlsOptions } from "../../transport/credentials.ts";
 import { clientsUrlOf } from "../../wire/configuration.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
+import { keepAliveRequest } from "../../wire/keep-alive.ts";
 import { seal } from "../../wire/signature-input.ts";
-import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
+import type { Body, ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
 import type { Trust } from "./known-log.ts";
 import { unlessDamaged } from "./log-copy.ts";
 import { reportPayload } from "./report-codec.ts";
@@ -37,6 +38,8 @@ export type Asker = Trust & {
   readonly urls: ReadonlyMap<NodeId, string>;
   /** For `tls+tcp` URLs. */
   readonly tls?: TlsOptions | undefined;
+  /** That of the nodes, whose keep-alives come later by this factor. */
+  readonly timeoutScale?: number | undefined;
 };
 
 export type HostOptions = Asker & {
@@ -83,6 +86,8 @@ export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) =>
   const links = openLinks({
     urls: new Map(),
     ...(tls === undefined ? {} : { tls }),
+    checkMs: checkMs * (options.timeoutScale ?? 1),
+    askKeepAlives: (node) => signedFor(host, node, keepAliveRequest(options.client, node)),
     otherwise: (node) => host.newest && clientsUrlOf(host.newest, node),
     onOpen: (node) => deliver({ kind: "opened", node }),
     onClose: (node) => {
@@ -125,20 +130,16 @@ export function carryOut(
   host: CatchUpHost,
   effect: Exclude<Effect, { kind: "committed" | "configured" | "halt" }>,
 ): void {
-  const { options, cluster, links } = host;
+  const { options, links } = host;
   if (host.isClosed) return;
   switch (effect.kind) {
     case "connect":
       host.newest = effect.configurations[0];
       links.follow(urlsOf(options, effect.nodes, effect.configurations));
       return;
-    case "ask": {
-      const { node, body } = effect;
-      const signNext = host.withNextKey.has(node) ? options.signWithNextKey : undefined;
-      const sign = (message: Uint8Array): Uint8Array => signNext?.(message) ?? options.sign(message);
-      links.send(node, seal(sha256, body.$case, encodeSigned(cluster, options.client, body), sign));
+    case "ask":
+      links.send(effect.node, signedFor(host, effect.node, effect.body));
       return;
-    }
     case "note":
       options.onNote(effect.level, effect.text);
       return;
@@ -150,6 +151,12 @@ export function carryOut(
           host.deliver({ kind: "diskFailed", reason: because(error) });
         });
   }
+}
+
+function signedFor({ options, cluster, withNextKey }: CatchUpHost, node: NodeId, body: Body): Uint8Array {
+  const signNext = withNextKey.has(node) ? options.signWithNextKey : undefined;
+  const sign = (message: Uint8Array): Uint8Array => signNext?.(message) ?? options.sign(message);
+  return seal(sha256, body.$case, encodeSigned(cluster, options.client, body), sign);
 }
 
 async function changeDownload(host: CatchUpHost, effect: DownloadEffect): Promise<void> {

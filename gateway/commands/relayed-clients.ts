@@ -10,6 +10,7 @@
 
 import { urlsOf } from "../../client/addresses.ts";
 import { scaledLimits } from "../../client/client.ts";
+import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import type { Agreement } from "../../client/core/matching.ts";
 import { closeSession, openSession, runJob, type Session } from "../../client/session.ts";
 import type { ClientConfig } from "../../config/client-config.ts";
@@ -19,6 +20,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
+import { helloIdOfKeepAlives } from "../../wire/keep-alive.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { type ClientId, type Genesis, type NodeId, textOfBytes } from "../../wire/types.ts";
 import { relayedClientsMax, relayedRequestsMax, relayIdleMs } from "../limits.ts";
@@ -27,6 +29,7 @@ import type { Members, SignedCommand } from "./read-signed.ts";
 type RelaySource = {
   readonly client: Pick<ClientConfig, "nodes" | "tls"> & Partial<Pick<ClientConfig, "client">>;
   readonly genesis: Genesis;
+  readonly identity?: { readonly secretSeed: Uint8Array };
 };
 
 /** Of the configuration in force. */
@@ -37,6 +40,8 @@ export type RelayConfig = {
   readonly urls: ReadonlyMap<NodeId, string>;
   readonly tls: TlsOptions | undefined;
   readonly timeoutScale?: number | undefined;
+  /** The gateway's own key asks for keep-alives, since callers sign only their greetings. */
+  readonly own: Identity | undefined;
 };
 
 export type RelayedClients = { readonly config: () => RelayConfig; readonly connected: Map<ClientId, RelayedClient> };
@@ -55,12 +60,19 @@ type RelayedClient = {
 };
 
 /** The addresses and keys of the present validators. */
-export async function relayConfig({ client, genesis }: RelaySource, newest: () => InForce): Promise<() => RelayConfig> {
+export async function relayConfig(
+  { client, genesis, identity }: RelaySource,
+  newest: () => InForce,
+): Promise<() => RelayConfig> {
   const tls = client.tls === undefined ? undefined : readTls(client.tls);
   if (tls?.ok === false) throw new Error(tls.reason);
-  const { verify } = await loadEngine("simd");
+  const { verify, sign } = await loadEngine("simd");
   const cluster = clusterIdOf(sha256, genesis);
   const given = new Map(client.nodes.map(({ id, url }) => [id as NodeId, url]));
+  const own =
+    identity &&
+    client.client &&
+    createIdentity(cluster, client.client.id as ClientId, sha256, (message) => sign(message, identity.secretSeed));
   let last: RelayConfig | undefined;
   return () => {
     const inForce = newest();
@@ -70,7 +82,7 @@ export async function relayConfig({ client, genesis }: RelaySource, newest: () =
     const clients = new Map(configuration.clients.map(({ id, publicKey }) => [id as ClientId, publicKey]));
     const members = { cluster, validators, clients, verify, hash: sha256 };
     const urls = new Map([...urlsOf(configuration, given)].filter(([node]) => validators.has(node)));
-    last = { inForce, members, urls, tls: tls?.value, timeoutScale: client.client?.timeoutScale };
+    last = { inForce, members, urls, own, tls: tls?.value, timeoutScale: client.client?.timeoutScale };
     return last;
   };
 }
@@ -125,12 +137,19 @@ function connect(
   const { members, inForce, urls, tls } = config;
   const limits = scaledLimits(config.timeoutScale);
   const greeting = (node: NodeId): Uint8Array => greetings.get(node) ?? new Uint8Array(0);
+  // A node that refuses the gateway's key closes the connection, so it is asked again only after it has answered.
+  const asked = new Set<NodeId>();
   const session = openSession({
     core: { ...members, client, keepsAnswers: true, inForce, trust: undefined, limits, greeting },
     urlsOf: () => new Map([...urls].filter(([node]) => greetings.has(node))),
     given: new Map(),
     tls,
     hello: greeting,
+    keepAliveHello: (node) => (asked.has(node) ? undefined : config.own?.hello(helloIdOfKeepAlives(node))),
+    onLink: ({ kind, node }) => {
+      if (kind === "opened") asked.add(node);
+      else if (kind === "frame") asked.delete(node);
+    },
   });
   const expiry = setTimeout(() => void disconnect(connected, client, relayed), relayIdleMs);
   const relayed: RelayedClient = {

@@ -1,7 +1,7 @@
 /** Collects nodes' signed answers about the changes of the configuration, for `/v1/changes`. */
 import { setTimeout } from "node:timers/promises";
 import { type Asker, urlsOf } from "../../cluster/replica/catch-up-host.ts";
-import { type Links, openLinks } from "../../config/links.ts";
+import { checkMs, type Links, openLinks } from "../../config/links.ts";
 import { logSources } from "../../consensus/catch-up/log-sources.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -15,6 +15,7 @@ import {
 } from "../../wire/configuration-poll.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
+import { keepAliveRequest } from "../../wire/keep-alive.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Checked, LogIndex, NodeId } from "../../wire/types.ts";
@@ -49,14 +50,16 @@ const lookMs = 10;
 export function openChanges(asker: Asker, newest: () => InForce): Changes {
   const { genesis, client, sign, tls } = asker;
   const cluster = clusterIdOf(sha256, genesis);
+  const signed = (body: Body): Uint8Array => seal(sha256, body.$case, encodeSigned(cluster, client, body), sign);
   const ask = (node: NodeId, fromIndex: LogIndex): void => {
-    const body: Body = { $case: "configurationRequest", value: { client, node, fromIndex } };
-    links.send(node, seal(sha256, body.$case, encodeSigned(cluster, client, body), sign));
+    links.send(node, signed({ $case: "configurationRequest", value: { client, node, fromIndex } }));
   };
   const members = createPoller({ hash: sha256, checks: checksFor(cluster), ask }, inForceAtFirst(genesis, cluster));
   const links = openLinks({
     urls: new Map(),
     ...(tls === undefined ? {} : { tls }),
+    checkMs: checkMs * (asker.timeoutScale ?? 1),
+    askKeepAlives: (node) => signed(keepAliveRequest(client, node)),
     otherwise: (node) => clientsUrlOf(newest().configuration, node),
     onOpen: (node) => members.connected.add(node),
     onClose: (node) => removeNode(members, node, performance.now()),

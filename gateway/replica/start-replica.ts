@@ -79,6 +79,7 @@ export async function startReplica(
       sign: (message: Uint8Array) => engine.sign(message, secretSeed),
       signWithNextKey: nextKeySigner(config.client),
       verify: engine.verify,
+      timeoutScale: config.client.timeoutScale,
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
