@@ -104,7 +104,8 @@ export type SendOptions = {
   /**
    * Called with commands that got their numbers, before they are sent, and again with those that need a new number. A program that has
    * to know after a crash what it sent writes it down here. It may return a function that makes this durable: calls that return the same
-   * function share one call of it. If either throws, the commands are not sent.
+   * function share one call of it. If either throws, these commands and the call's later ones are not sent, and end with the thrown error.
+   * Earlier ones that have no result yet end with `StillPending`; `flood` lists them in the error's `requests`.
    */
   readonly onSigned?: OnSigned;
   /** The results come without rows and events, which is faster. A receipt still has them. */
@@ -306,7 +307,7 @@ export async function connectWith(
         },
         floodOptions,
         floodNames,
-        floodOptions,
+        { onReceipt: floodOptions.onReceipt, onRefusal: floodOptions.onRefusal },
       ),
     query: async (question, askOptions = {}) => {
       const ignored = checkOptions(askOptions, askNames);
@@ -390,14 +391,14 @@ function sessionConfigOf(
   };
 }
 
-type Each = Pick<FloodOptions, "onReceipt" | "onRefusal">;
+type Each = Pick<JobHandlers, "onRefusal" | "onPending"> & { readonly onReceipt: FloodOptions["onReceipt"] };
 
 async function run(
   session: Session,
   work: Work,
   options: SendOptions | undefined,
   names: Names,
-  { onReceipt, onRefusal }: Each,
+  { onReceipt, onRefusal, onPending }: Each,
 ): Promise<void> {
   const warnings = checkOptions(options, names);
   const { signal, onSigned } = options ?? {};
@@ -410,7 +411,7 @@ async function run(
       ),
       position,
     );
-  return runJob(session, isShort ? { ...work, isShort } : work, { signal, onSigned, onResult, onRefusal });
+  return runJob(session, isShort ? { ...work, isShort } : work, { signal, onSigned, onResult, onRefusal, onPending });
 }
 
 /** A promise for each command of a job. A refusal rejects only its own; an error of the job rejects all that have no end yet. */
@@ -420,6 +421,7 @@ function receiptsOf(count: number, start: (each: Each) => Promise<void>): Promis
     start({
       onReceipt: (receipt, position) => waiting[position]?.resolve(receipt),
       onRefusal: (error, position) => waiting[position]?.reject(error),
+      onPending: (error, position) => waiting[position]?.reject(error),
     });
   runAll().catch((error: unknown) => {
     for (const { reject } of waiting) reject(error);

@@ -114,11 +114,25 @@ export function errorOf({ request, refusal, outcome }: Agreement): Error | undef
  * single command keeps `RequestTaken`, which says that nothing took effect.
  */
 export function errorOfJob(refused: readonly Error[], open: readonly RequestId[], count: number): Error {
-  const unknown = [...refused.flatMap((error) => (error instanceof StillPending ? error.requests : [])), ...open];
+  const unknown = [...requestsOf(refused), ...open];
   const readOnly = refused.find((error) => error instanceof ReadOnly);
   if (readOnly !== undefined) return new ReadOnly(unknown, readOnly.reason);
   const [first] = refused;
   const saysAll = first instanceof StillPending && first.requests.length === unknown.length;
   if (first !== undefined && (count === 1 || saysAll)) return first;
   return new StillPending(unknown, first, true);
+}
+
+/** The requests that may still take effect according to these errors. */
+export function requestsOf(errors: readonly Error[]): RequestId[] {
+  return errors.flatMap((error) => (error instanceof StillPending ? error.requests : []));
+}
+
+/** Adds the details of one call to its error. One error can end several calls, so the later ones get a copy of it. */
+export function withDetails(error: Error, details: object): Error {
+  const isUnused = Object.isExtensible(error) && Object.keys(details).every((name) => !(name in error));
+  if (isUnused) return Object.assign(error, details);
+  const copy = Object.assign(new Error(error.message, { cause: error }), error, { name: error.name }, details);
+  // The getters of a DOMException work only on the original.
+  return error instanceof DOMException ? copy : Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
 }

@@ -40,7 +40,7 @@ import type { ContractCall } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
 import { publishedModules } from "./contracts/published-modules.ts";
 import { inGivenOrder } from "./in-given-order.ts";
-import { type AgreedResult, errorOfJob, RequestTaken, StillPending } from "./job.ts";
+import { type AgreedResult, errorOfJob, RequestTaken, StillPending, withDetails } from "./job.ts";
 import { withTypedOutcome } from "./lazy-rows.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
@@ -226,7 +226,7 @@ async function resultsOf(receipts: readonly Promise<AgreedResult>[]): Promise<Re
   const errors = [...new Set(ends.filter((end) => end instanceof Error))];
   if (errors.length === 0) return ends.filter((end): end is Result => !(end instanceof Error));
   const ofAll = errors.find((error) => !(error instanceof StillPending || error instanceof RequestTaken));
-  throw Object.assign(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
+  throw withDetails(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
 }
 
 function resultOf({ request, index, nodes, outcome, short }: AgreedResult): Result {

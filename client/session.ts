@@ -13,15 +13,23 @@ import type { SignerPool } from "../pools/signer-pool.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { runSoon } from "../transport/turn.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
-import { keepAlive } from "../wire/keep-alive.ts";
-import { type Configuration, type ConfigurationProof, type NodeId, sameBytes } from "../wire/types.ts";
+import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";
 import { createJob, type Job, type SignedCommand } from "./core/command.ts";
 import type { Agreement } from "./core/matching.ts";
 import { type Effect, type Event, tickMs } from "./core/protocol.ts";
 import type { Answer, Query } from "./core/queries.ts";
 import { type Config, createState, newestOf, type State } from "./core/state.ts";
 import { step } from "./core/step.ts";
-import { ClusterReplaced, ConflictingChanges, errorOf, errorOfJob, type OnSigned, StillPending } from "./job.ts";
+import {
+  ClusterReplaced,
+  ConflictingChanges,
+  errorOf,
+  errorOfJob,
+  type OnSigned,
+  requestsOf,
+  StillPending,
+  withDetails,
+} from "./job.ts";
 
 export type SessionConfig = {
   readonly core: Omit<Config, "dialed">;
@@ -32,8 +40,8 @@ export type SessionConfig = {
   readonly tls: TlsOptions | undefined;
   /** The first frame on each connection. */
   readonly hello: (node: NodeId) => Uint8Array;
-  /** The second frame, which asks for keep-alives. Without it, the link to a node that sends nothing is checked. */
-  readonly keepAliveHello?: (node: NodeId) => Uint8Array;
+  /** The second frame, which asks for keep-alives. */
+  readonly keepAliveHello: (node: NodeId) => Uint8Array | undefined;
   /** Carries out the effect `sign`, and is closed with the session. */
   readonly signer?: SignerPool | undefined;
   /** Sees each connection that opens or closes, and each frame, before the core does. */
@@ -50,6 +58,8 @@ export type JobHandlers = {
   readonly onResult: (agreement: Agreement, position: number) => void;
   /** Without it, the first refusal cancels the job. */
   readonly onRefusal?: ((error: Error, position: number, agreement: Agreement) => void) | undefined;
+  /** If a caller's function throws, this gets each command that was sent and has no end. Without it, the thrown error lists them. */
+  readonly onPending?: ((error: StillPending, position: number) => void) | undefined;
 };
 
 /** Payloads to sign, or commands that are signed already. */
@@ -85,6 +95,8 @@ export type Session = {
   readonly watchers: Set<(node: NodeId, frame: Uint8Array) => void>;
   /** The event that the core handles now, and those that wait for it. */
   readonly events: Event[];
+  /** Cancellations that wait for the present event. They go ahead of the others, which could send their jobs' commands. */
+  readonly cancels: Event[];
   /** Frames of this turn of the event loop. Handling those of all sockets in a row keeps the code in the processor's caches. */
   readonly arrived: Extract<Event, { readonly kind: "frame" }>[];
   closeReason: Error | undefined;
@@ -123,18 +135,16 @@ export function openSession(config: SessionConfig): Session {
     ...{ urls, given, hello, ...(tls && { tls }) },
     checkMs: config.core.limits.checkMs,
     otherwise: (node) => clientsUrlOf(newestOf(core).configuration, node),
-    onOpen: (node) => {
-      if (keepAliveHello !== undefined) links.send(node, keepAliveHello(node));
-      onEvent({ kind: "opened", node });
-    },
+    askKeepAlives: keepAliveHello,
+    onOpen: (node) => onEvent({ kind: "opened", node }),
     onClose: (node) => onEvent({ kind: "closed", node }),
     onFrame: (node, frame) => {
-      if (sameBytes(frame, keepAlive)) return;
       if (session.arrived.push({ kind: "frame", node, frame }) === 1) runSoon(handleFrames);
     },
   });
   const session: Session = {
     ...{ config, core, links, jobs: new Map(), queries: new Map(), watchers: new Set(), events: [] },
+    cancels: [],
     arrived: [],
     closeReason: undefined,
     closing: undefined,
@@ -183,14 +193,17 @@ export function runJob(session: Session, work: Work, handlers: JobHandlers): Pro
 }
 
 export function dispatch(session: Session, event: Event): void {
-  const { events, core } = session;
+  const { events, cancels } = session;
+  if (event.kind === "cancel" && events.length > 0) {
+    cancels.push(event);
+    return;
+  }
   if (events.push(event) > 1) return;
   try {
     // The loop also visits the events that are added meanwhile.
     for (const next of events) {
-      const effects = step(core, next, performance.now());
-      for (const effect of effects) carryOut(session, effect);
-      if (next.kind === "woken" || next.kind === "signed" || next.kind === "cancel") record(session, effects);
+      handle(session, next);
+      while (cancels.length > 0) for (const cancel of cancels.splice(0)) handle(session, cancel);
     }
   } finally {
     // Setting the length would free the array's memory for each event.
@@ -198,10 +211,17 @@ export function dispatch(session: Session, event: Event): void {
   }
 }
 
+function handle(session: Session, event: Event): void {
+  const effects = step(session.core, event, performance.now());
+  for (const effect of effects) carryOut(session, effect);
+  if (event.kind === "woken" || event.kind === "signed") record(session, effects);
+}
+
 function carryOut(session: Session, effect: Effect): void {
   const { links, config } = session;
   switch (effect.kind) {
     case "send":
+      if (session.closeReason !== undefined) return;
       // A frame that is not accepted counts as lost: the core sends it again.
       if (!effect.isRepeat || links.backlogBytes(effect.node) < backlogBytesMax) links.send(effect.node, effect.frame);
       return;
@@ -252,7 +272,7 @@ function carryOut(session: Session, effect: Effect): void {
 function record(session: Session, effects: readonly Effect[]): void {
   const records = effects.filter((effect) => effect.kind === "record");
   const syncs = Map.groupBy(records, ({ job, commands }) =>
-    guarded(session, [job], () => session.jobs.get(job)?.onSigned?.(commands)),
+    guarded(session, [job], () => unlessCancelled(session, job)?.onSigned?.(commands)),
   );
   for (const [makeDurable, sharing] of syncs) {
     const jobs = sharing.map(({ job }) => job);
@@ -260,6 +280,12 @@ function record(session: Session, effects: readonly Effect[]): void {
   }
   // After the events that cancel the jobs whose records have failed.
   for (const { job, commands } of records) dispatch(session, { kind: "recorded", job, commands });
+}
+
+/** Undefined if the job has ended, or if its cancellation waits for the present event. */
+function unlessCancelled({ jobs, closeReason }: Session, job: Job): Running | undefined {
+  const running = jobs.get(job);
+  return closeReason !== undefined || running?.thrown !== undefined || running?.signal?.aborted ? undefined : running;
 }
 
 /** Calls a caller's function. If it throws, the jobs end with its error. */
@@ -289,18 +315,26 @@ function endCommand(session: Session, { job, position, agreement }: Extract<Effe
 
 function finishJob(
   session: Session,
-  { job, isComplete, requests, error }: Extract<Effect, { kind: "finished" }>,
+  { job, isComplete, requests, sent, error }: Extract<Effect, { kind: "finished" }>,
 ): void {
   const running = session.jobs.get(job);
   if (running === undefined) return;
   const { signal, onAbort, done, refused, isBegun, thrown = error } = running;
   session.jobs.delete(job);
   signal?.removeEventListener("abort", onAbort);
-  if (thrown !== undefined) done.reject(asError(thrown));
+  if (thrown !== undefined) done.reject(reportSent(running, sent, asError(thrown)));
   else if (refused.length > 0) done.reject(errorOfJob(refused, requests, job.count));
   else if (isComplete) done.resolve();
   else if (running.isReplaced) done.reject(new ClusterReplaced(requests));
   else done.reject(cancelError(session, running, requests, isBegun));
+}
+
+/** Reports the commands that may take effect although a caller's function has thrown, and returns the job's error. */
+function reportSent({ onPending, refused }: Running, sent: readonly SignedCommand[], thrown: Error): Error {
+  if (onPending === undefined)
+    return withDetails(thrown, { requests: [...requestsOf(refused), ...sent.map(({ request }) => request)] });
+  for (const { request, position } of sent) onPending(new StillPending([request], thrown), position);
+  return thrown;
 }
 
 function cancelError(

@@ -54,13 +54,8 @@ export function addSeals(pump: Pump, draft: Draft, seals: Uint8Array): void {
   releaseSigned(pump);
 }
 
-export function dropDrafts(pump: Pump, job: Job): void {
-  pump.drafts = pump.drafts.filter((draft) => draft.job !== job);
-  releaseSigned(pump);
-}
-
 /** Passes on the first drafts, as far as they are signed. */
-function releaseSigned({ drafts, chunks, numbered, pending, emit }: Pump): void {
+export function releaseSigned({ drafts, chunks, numbered, pending, emit }: Pump): void {
   for (let draft = drafts[0]; draft?.isSigned; draft = drafts[0]) {
     drafts.shift();
     const { job, commands } = draft;

@@ -52,6 +52,8 @@ export type Effect =
       readonly job: Job;
       readonly isComplete: boolean;
       readonly requests: readonly RequestId[];
+      /** Those of `requests` that have left the client. The others take effect only if the caller sends its record of them. */
+      readonly sent: readonly SignedCommand[];
       readonly error?: unknown;
     }
   | { readonly kind: "answered"; readonly query: Query; readonly answer: Answer }

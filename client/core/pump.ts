@@ -9,7 +9,7 @@ import { maySignAgain } from "../../wire/claim.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import { type Command, type Job, readPayload, type SignedCommand } from "./command.ts";
-import { addDraft, type Draft, dropDrafts, isSignerBusy, type Signers } from "./drafts.ts";
+import { addDraft, type Draft, isSignerBusy, releaseSigned, type Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import type { Agreement } from "./matching.ts";
 import { type Numbering, renewNumbers, renewNumbersAfterRest } from "./numbering.ts";
@@ -109,12 +109,16 @@ function carry(pump: Pump, command: Command, now: number): boolean {
 
 /** To be called when commands have ended, or there may be a new connection. */
 export function resumePump(pump: Pump, now: number): void {
-  if (pump.blocked.length > 0) pump.blocked = pump.blocked.filter((command) => !carry(pump, command, now));
+  carryBlocked(pump, now);
   wakePump(pump, false);
 }
 
-function wakePump(pump: Pump, isUrgent: boolean): void {
-  if (pump.isWoken || pump.queue.size === 0) return;
+function carryBlocked(pump: Pump, now: number): void {
+  if (pump.blocked.length > 0) pump.blocked = pump.blocked.filter((command) => !carry(pump, command, now));
+}
+
+function wakePump(pump: Pump, isUrgent: boolean, hasWork: boolean = pump.queue.size > 0): void {
+  if (pump.isWoken || !hasWork) return;
   pump.isWoken = true;
   pump.emit({ kind: "wake", isUrgent });
 }
@@ -122,6 +126,10 @@ function wakePump(pump: Pump, isUrgent: boolean): void {
 export function takeTurn(pump: Pump, now: number): void {
   const { preference, signing, queue } = pump;
   pump.isWoken = false;
+  // These may have waited for a job that was cancelled.
+  carryBlocked(pump, now);
+  releaseSigned(pump);
+  sendSigned(pump);
   // A connection, or the answers about used numbers, wake the pump again.
   if (chosenNode(preference) === undefined || signing === undefined) return;
   renewNumbersAfterRest(signing.numbering, now);
@@ -207,24 +215,32 @@ export function settleRequest(pump: Pump, agreement: Agreement, now: number): vo
 }
 
 function finishIfComplete({ emit }: Pump, job: Job): void {
-  if (job.open.size === 0) emit({ kind: "finished", job, isComplete: true, requests: [] });
+  if (job.open.size === 0) emit({ kind: "finished", job, isComplete: true, requests: [], sent: [] });
 }
 
-/** Stops signing and repeating a job's commands. */
+/**
+ * Stops signing and repeating a job's commands. Commands that waited for them leave only in the next turn, since the same signal may be
+ * about to cancel those too.
+ */
 export function cancelJob(pump: Pump, job: Job, error?: unknown): void {
   const { numbered, pending, queue, emit } = pump;
   const requests: RequestId[] = [];
+  const sent: SignedCommand[] = [];
   for (const command of job.open) {
     if (command.state.kind === "unsigned") continue;
-    const { request } = command.state;
-    if (command.state.kind !== "drafted") requests.push(request);
-    if (numbered.get(request) !== command) continue;
+    const { kind, request, envelope } = command.state;
+    const isBlocked = numbered.get(request) !== command;
+    if (kind !== "drafted") requests.push(request);
+    // A blocked command was signed earlier, and may have been sent then.
+    if (kind === "sent" || isBlocked) sent.push({ position: command.position, request, envelope });
+    if (isBlocked) continue;
     numbered.delete(request);
     dropRequest(pending, request);
   }
   job.open.clear();
   queue.delete(job);
   pump.blocked = pump.blocked.filter((command) => command.job !== job);
-  dropDrafts(pump, job);
-  emit({ kind: "finished", job, isComplete: false, requests, error });
+  pump.drafts = pump.drafts.filter((draft) => draft.job !== job);
+  emit({ kind: "finished", job, isComplete: false, requests, sent, error });
+  wakePump(pump, false, queue.size + pump.drafts.length + pump.blocked.length > 0);
 }

@@ -104,9 +104,6 @@ function handle(state: State, event: Event, now: number): void {
       return;
     case "cancel":
       if (event.job.open.size > 0) cancelJob(pump, event.job);
-      // Other jobs' commands may have waited for its signatures.
-      sendSigned(pump);
-      resumePump(pump, now);
       return;
     case "ask":
       if (queries !== undefined) addQuery(queries, event.query);

@@ -89,9 +89,22 @@ test("a job that is cancelled while it is signed has nothing pending, and holds 
   start(["c"]);
   const effects = handle({ kind: "cancel", job: first.job });
   t.deepEqual(effects.finished[0].requests, []);
-  t.deepEqual(sentIn(effects), ["c"]);
+  t.deepEqual(sentIn(effects), []);
+  t.deepEqual(sentIn(handle({ kind: "woken" })), ["c"]);
   t.deepEqual(finish(first.draft), {});
   t.is(state.pending.requests.size, 1);
+});
+
+test("a carried command that waits for a cancelled job's number leaves in the next turn", (t) => {
+  const { handle } = setUp();
+  const jobs = ["a", "b"].map((text) => {
+    const job = createJob([], false, false);
+    const commands = [{ position: 0, request: 5, envelope: identity.command(5, Buffer.from(text)) }];
+    handle({ kind: "carry", job, commands });
+    return job;
+  });
+  t.deepEqual(Object.keys(handle({ kind: "cancel", job: jobs[0] })), ["finished", "wake"]);
+  t.deepEqual(sentIn(handle({ kind: "woken" })), ["b"]);
 });
 
 test("no command is numbered while all threads are busy", (t) => {

@@ -12,6 +12,8 @@ export type Sequencer = {
   readonly apply: (commands: readonly Uint8Array[]) => { readonly results: readonly Result[]; readonly fresh: boolean };
   /** The highest number of a command that took effect. */
   readonly highest: () => number;
+  /** The commands that took effect, in order. */
+  readonly log: readonly { readonly request: number; readonly text: string }[];
 };
 
 /**
@@ -21,6 +23,7 @@ export type Sequencer = {
 export function createSequencer(cluster: Digest): Sequencer {
   const ledger = createLedger();
   const known = new Map<number, Result & { readonly leaf: Digest }>();
+  const log: Sequencer["log"][number][] = [];
   const window = createRequestWindow();
   const applyOne = (frame: Uint8Array): Result => {
     const opened = open(frame, cluster);
@@ -35,6 +38,7 @@ export function createSequencer(cluster: Digest): Sequencer {
     const index = (known.size + 1) as LogIndex;
     const result = { request, index, leaf, outcome: encodeOutcome(apply(ledger, payload)) };
     known.set(request, result);
+    log.push({ request, text: Buffer.from(payload).toString() });
     return result;
   };
   return {
@@ -43,6 +47,7 @@ export function createSequencer(cluster: Digest): Sequencer {
       const results = commands.map(applyOne);
       return { results, fresh: known.size > before };
     },
+    log,
     highest: () => window.highest,
   };
 }

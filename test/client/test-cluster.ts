@@ -72,6 +72,7 @@ export type TestValidator = {
 export type TestCluster = {
   readonly genesis: Genesis;
   readonly clientKey: KeyPair;
+  readonly log: Sequencer["log"];
   /** The only admin. */
   readonly adminKey: KeyPair;
   readonly changes: ChangeLog;
@@ -117,6 +118,7 @@ export async function startTestCluster(manners: readonly Manner[]): Promise<Test
   return {
     genesis,
     clientKey,
+    log: world.sequencer.log,
     adminKey,
     changes,
     forgeChanges: () => createChangeLog(genesis, nodeKeys, engine, 1),

@@ -15,7 +15,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "liars/mutators/byzz-fuzz",
       "model/*",
       "mutants/*",
-      "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,schedules,simulator,worst-leader}",
+      "sim/{beside-a-flood,hand-overs,honest-leaders,markers,overload,runner,schedules,simulator,stalled-disks,worst-leader}",
     ],
     together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,silent-nodes}"],
   },
@@ -81,6 +81,7 @@ export const areas: Readonly<Record<string, Area>> = {
   nodes: {
     alone: [
       "chaos/{abandoned-run,corruption,floods,repeats,scenario}",
+      "client/job-ends",
       "e2e/*",
       "fuzz/targets",
       "ledger/faults/{disk-faults,power-cuts}",
@@ -112,7 +113,7 @@ export const withTools: readonly string[] = [
   "cluster/{outage,prometheus}",
   "cluster/files/key-file",
   "cluster/ops/export/{compose,kubernetes,systemd}",
-  "e2e/{bench-ssh,bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks}",
+  "e2e/{bench-ssh,bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks,stalled-disks}",
   "gateway/{callers,https}",
   "gateway/console/{console,explorer}",
   "hopper/tools/editor",
