@@ -311,8 +311,10 @@ function pictures(file: RunFile): Picture[] {
   // The mark spans all values, which gives all panels the same scale.
   const { min, max } = spreadOf(latencies.map(({ value }) => value));
   const hasMoments = momentLabels.some(([moment]) => ofMetric(summary, momentMetrics[moment]).length > 0);
-  // The labels of moments stand above all curves.
-  const span = { min, max: hasMoments ? max * (max / min) ** 0.35 : max };
+  // The labels of moments stand above all curves. They are placed by the ends of the axis, which are powers of ten.
+  const span = hasMoments
+    ? { min: 10 ** Math.floor(Math.log10(min)), max: 10 ** Math.ceil(Math.log10(4 * max)) }
+    : { min, max };
   const mark = [span.min, span.max].map((y) => ({ series: "fault", x: 0, y }));
   const waits = ofMetric(summary, waitMetric);
   const faultOf = (series: string): Fault => faultNames.find((name) => name === series) ?? "kill";
@@ -354,7 +356,7 @@ function momentMarks(figures: readonly Summary[], runs: number, span: Omit<Sprea
   );
   return moments.flatMap((moment, place): Panel["marks"] => {
     const x = moment.median / 1000;
-    const top = span.max / (span.max / span.min) ** (0.12 * (place + 1));
+    const top = span.max / (span.max / span.min) ** (0.1 * (place + 1));
     const where = moment.runs < runs ? `, in ${moment.runs} of ${runs} runs` : "";
     const series = `${moment.label} after ${timeText(moment.median)}${where}`;
     return [

@@ -24,8 +24,11 @@ export async function auditLogs(
   { culprit, keys, after, answered }: Expected,
 ): Promise<{ readonly lines: string[]; readonly spares: Logged[] }> {
   const honest = await untilAgreed(cluster, culprit);
-  // Equal chain hashes mean equal logs, so one audit covers them all. A node that restarted has lost its counters.
-  const audited = honest.reduce((oldest, node) => (node.uptimeMs > oldest.uptimeMs ? node : oldest));
+  // Equal chain hashes mean equal logs, so one audit covers them all. A node that restarted has lost its counters,
+  // and stopping the leader would count as a further change of the leader.
+  const audited = honest
+    .filter(({ role }) => role !== "leader")
+    .reduce((oldest, node) => (node.uptimeMs > oldest.uptimeMs ? node : oldest));
   const clients = await cluster.audit(audited.id, after);
   const total = (kind: keyof Logged): number => clients.slice(0, keys).reduce((sum, logged) => sum + logged[kind], 0);
   const { repeats = 0, stale = 0 } = audited.counters.applier ?? {};

@@ -18,9 +18,10 @@ export async function noisyValidator(scene: Scene): Promise<RunningFault> {
     const surplus = await growthOf(scene, ({ counters }) => counters.receiver?.["messages put off"]);
     // Honest peers exceed their ration too, but only by a few messages.
     if (surplus < noiseBatchCount) throw notHappened(`the nodes counted only ${surplus} surplus messages`);
+    const served = await growthOf(scene, ({ counters }) => counters.log?.["chunks served"]);
     const lines = [
       `The follower ${follower.name} sent each peer ${rateText} useless messages a second: signed timeouts, votes and requests for old entries.`,
-      `The other nodes set ${countText(surplus)} of them aside without checking their signatures.`,
+      `The other nodes set ${countText(surplus)} of them aside without checking their signatures, and answered ${countText(served)} requests for entries.`,
       "Evidence: none, since each message is valid on its own.",
     ];
     return { beganAt, moments: {}, lines };
