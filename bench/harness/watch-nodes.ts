@@ -52,8 +52,12 @@ export function peakMemoryMiB(samples: readonly Sample[]): number {
 }
 
 /** The most terms that any of these nodes has seen end since its start: by a planned hand-over, or by a failure. */
-export function endedTerms(statuses: readonly NodeStatus[], how: "planned" | "failed"): number {
-  return statuses.reduce((most, { counters }) => Math.max(most, counters.endedTerms?.[how] ?? 0), 0);
+export function endedTerms(statuses: readonly Pick<NodeStatus, "counters">[], how: "planned" | "failed"): number {
+  const counts = statuses.map(({ counters }) => counters.endedTerms ?? {});
+  const failures = counts.reduce((most, { failed = 0 }) => Math.max(most, failed), 0);
+  if (how === "failed") return failures;
+  // One node may count as planned what the others count as failed. That term has still ended only once.
+  return counts.reduce((most, { failed = 0, planned = 0 }) => Math.max(most, failed + planned), 0) - failures;
 }
 
 /** Terms that ended in this way during the samples. */

@@ -7,6 +7,7 @@ import { commandsInFlight, generatorOf } from "../../bench/harness/generator.ts"
 import { installCommand } from "../../bench/harness/installation.ts";
 import type { Observation, Usage } from "../../bench/harness/journal.ts";
 import { isWarm } from "../../bench/harness/warm-up.ts";
+import { endedTerms } from "../../bench/harness/watch-nodes.ts";
 import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { ascend } from "../../bench/latency.ts";
 import { driftingSeries, drifts, findingsOf, limitLine, limitOf, limitsOf } from "../../bench/report/findings.ts";
@@ -62,6 +63,11 @@ test("limits and warnings have a short form of their own for cells and captions"
     { name: "b", resource: "thread", share: 0.97 },
   ]);
   t.deepEqual(captionWarningsOf(run), ["Not warm.", "The ledgers were in memory, where syncs cost nothing."]);
+});
+
+test("a term counts once if the nodes disagree on how it ended", (t) => {
+  const statuses = [0, 1].map((failed) => ({ counters: { endedTerms: { failed, planned: 3 - failed } } }));
+  t.deepEqual([endedTerms(statuses, "failed"), endedTerms(statuses, "planned")], [1, 2]);
 });
 
 test("the limit is the exhausted resource", (t) => {
