@@ -11,7 +11,7 @@ import { startSlowLink, tcpTarget } from "../links/slow-link.ts";
 import { largeRepeats, noiseEveryMs, wrongSignatures } from "./client-faults.ts";
 import { createFrameRewriter } from "./frame-rewriter.ts";
 import { createLiar, framesInstead, type Liar, type Lie, type LieRecord } from "./lying-leader.ts";
-import { dialRawClient } from "./raw-client.ts";
+import { dialRawClient, type RawClient } from "./raw-client.ts";
 import { sharedNow } from "./shared-clock.ts";
 import { readValidatorKeys, type ValidatorKeys } from "./validator-keys.ts";
 import { startValidatorNoise } from "./validator-noise.ts";
@@ -32,7 +32,10 @@ export type FaultyCalls = {
   readonly cpuMs: () => number;
 };
 
-const clientNoises = { wrongSignatures, largeRepeats };
+const clientNoises: Readonly<Record<"wrongSignatures" | "largeRepeats", (raw: RawClient) => () => void>> = {
+  wrongSignatures,
+  largeRepeats,
+};
 
 const { layout, port }: FaultyBoot = workerData;
 const keys = Promise.withResolvers<ValidatorKeys>();
