@@ -6,6 +6,7 @@
  * Rule  a derived reference is no identifier: two statements of a card can each have an equal fare of one day
  */
 import type { FileJob } from "./file-job.ts";
+import { findVanished } from "./find-vanished.ts";
 import {
   amountOf,
   type BankMatch,
@@ -31,7 +32,12 @@ type Pair = BookLine & {
 };
 
 /** Adds a mistake for each row in doubt. */
-export function checkOverlap({ checked, mistakes }: FileJob, match: BankMatch, prefix: string | undefined): void {
+export function checkOverlap(
+  { checked, mistakes }: FileJob,
+  match: BankMatch,
+  prefix: string | undefined,
+  allowSimilar: boolean,
+): void {
   const pairs = match.lines.filter(isPaired).map(
     (line): Pair => ({
       ...line,
@@ -56,6 +62,14 @@ export function checkOverlap({ checked, mistakes }: FileJob, match: BankMatch, p
       text: `the book has this amount on this day as ${quoted(posting.ref)}, but ${reason}. If it is the same payment, delete the row${others}. If it is another one, ${remedy}`,
     });
   }
+  const { rebooked, suggestsOtherCard } = findVanished(checked, match);
+  if (allowSimilar || suggestsOtherCard) return;
+  for (const [row, { posting }] of rebooked)
+    addMistake(mistakes, {
+      line: row.line,
+      column: checked.referenceColumn,
+      text: `the book has this amount on ${posting.day} as ${quoted(posting.ref)}, which the file lacks, so the bank may have changed its identifier and its day. If it is the same payment, delete the row, or reverse that posting with juno books reverse. If it is another one, ${remedy}`,
+    });
 }
 
 function isPaired(line: BookLine): line is BookLine & { row: CheckedPosting } {

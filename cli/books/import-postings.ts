@@ -184,7 +184,7 @@ async function checkBank(
     const match = await matchBank(job, job.checked.account, allowSimilar);
     if (!allowRepeats) await checkOuterRows(job, match);
     const isProven = job.mistakes.count === 0 && (await checkBalances(job, match, allowSimilar));
-    if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix);
+    if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix, allowSimilar);
     if (job.mistakes.count === 0) warnOfGuesses(job, match, isProven);
     return match;
   } catch (error) {

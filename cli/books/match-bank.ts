@@ -55,6 +55,10 @@ export function hasSameReference(checked: CheckedFile, row: CheckedPosting, post
   return nameOf(checked, row) === nameOf(checked, posting);
 }
 
+export function hasSameIdentifier(checked: CheckedFile, { row, posting }: BookLine): boolean {
+  return checked.hasIdentifiers && row !== undefined && hasSameReference(checked, row, posting);
+}
+
 /** A bank's import posts two legs, with the account's own first. The book does not record more about a posting's origin. */
 function hasImportedLegs({ account }: BankMatch, { posting: { legs, reverses } }: BookLine): boolean {
   return reverses === null && legs.length === 2 && legs[0]?.account === account;

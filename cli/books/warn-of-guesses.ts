@@ -1,16 +1,14 @@
 /** Names the rows of a bank's export that the files do not decide, but that are too common to stop an import. */
 import { visible } from "../print-data.ts";
 import type { FileJob } from "./file-job.ts";
-import { settlingMs } from "./limits.ts";
+import { findCleared, findVanished } from "./find-vanished.ts";
 import {
-  amountOf,
   type BankMatch,
   type BookLine,
   beyondChance,
   countAmounts,
-  hasSameReference,
+  hasSameIdentifier,
   isRepeatedFile,
-  isStanding,
   mayBeImported,
 } from "./match-bank.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
@@ -29,10 +27,20 @@ export function warnOfGuesses({ checked, session }: FileJob, match: BankMatch, i
     warn(
       `line ${line.row?.line} is taken for the book's ${quoted(line.posting.ref)}, but may be another payment if the file ${atEnd.has(line) ? "ends" : "begins"} within that day`,
     );
-  for (const [row, { posting }] of isProven ? [] : findRebooked(checked, match))
-    warn(
-      `line ${row.line} counts as new, but may be the book's ${quoted(posting.ref)} of ${posting.day}, which the file lacks`,
-    );
+  if (isProven) return;
+  const { rebooked, others, suggestsOtherCard } = findVanished(checked, match);
+  for (const [row, line] of [...rebooked, ...findCleared(match)])
+    warn(`line ${row.line} counts as new, but may be the book's ${describe(line)}, which the file lacks`);
+  const [first] = others;
+  if (first === undefined) return;
+  const lacking = suggestsOtherCard
+    ? `${others.length} of the book's payments, such as ${describe(first)}`
+    : `the book's ${others.map(describe).join(", ")}`;
+  warn(`the file lacks ${lacking}. If the bank has cancelled or changed a payment, reverse its posting`);
+}
+
+function describe({ posting }: BookLine): string {
+  return `${quoted(posting.ref)} of ${posting.day}`;
 }
 
 /** The lines for which rows of the first or last day are skipped, unless the overlap is shown. A page may end between two equal fares. */
@@ -50,27 +58,4 @@ export function skippedAtEdge(checked: CheckedFile, match: BankMatch, edge: "fir
   const skipped = importedOf(outer);
   if (countAmounts([...skipped, ...adjoining]) >= (adjoining.length > 0 ? 2 : beyondChance)) return [];
   return skipped.filter((line) => !hasSameIdentifier(checked, line));
-}
-
-function hasSameIdentifier(checked: CheckedFile, { row, posting }: BookLine): boolean {
-  return checked.hasIdentifiers && row !== undefined && hasSameReference(checked, row, posting);
-}
-
-/** New rows with the amount of a line that has vanished from an overlapping file. Booking a payment can change its identifier and its day. */
-function findRebooked(checked: CheckedFile, match: BankMatch): ReadonlyMap<CheckedPosting, BookLine> {
-  const found = new Map<CheckedPosting, BookLine>();
-  if (!match.lines.some((line) => hasSameIdentifier(checked, line))) return found;
-  const fresh = Map.groupBy(
-    match.rows.filter(({ line }) => !match.matched.has(line)),
-    (row) => `${Date.parse(row.day)} ${amountOf(row)}`,
-  );
-  const dayMs = 86_400_000;
-  for (const line of match.lines) {
-    if (line.row !== undefined || !isStanding(line) || !mayBeImported(match, line)) continue;
-    let row: CheckedPosting | undefined;
-    for (let laterMs = dayMs; row === undefined && laterMs <= settlingMs; laterMs += dayMs)
-      row = fresh.get(`${Date.parse(line.posting.day) + laterMs} ${line.amount}`)?.pop();
-    if (row !== undefined) found.set(row, line);
-  }
-  return found;
 }

@@ -325,17 +325,54 @@ test.serial("a changed identifier stops the import, unless the file also has the
   t.deepEqual([(await load([...booked, pending])).code, await book.balance()], [0, 707.9]);
 });
 
-test.serial("a row is named if both its identifier and its day may have changed", async (t) => {
+test.serial("a row stops the import if both its identifier and its day may have changed", async (t) => {
   const book = await openBook();
-  await book.load([ids, ...settled, pending].join("|"), ...bank);
-  for (const [day, isNamed] of [
-    [15, true],
-    [21, true],
-    [22, false],
-  ]) {
-    const { stderr } = await book.load([ids, ...settled, `f58e21,@${day},Airline,-189`].join("|"), ...bank, "--check");
-    t.is(/warning: line 5 counts as new, but may be the book's "e10a77"/.test(stderr), isNamed, stderr);
+  const load = (rows, ...flags) => book.load([ids, ...settled, ...rows].join("|"), ...bank, ...flags);
+  const bookedOn = (day) => [`f58e21,@${day},Airline,-189`, "0d44b1,@17,Fuel,-60"];
+  await load([pending]);
+  for (const day of [13, 15, 21]) {
+    const { code, stderr } = await load(bookedOn(day));
+    t.regex(stderr, /line 5, .* on 2025-03-14 as "e10a77", which the file lacks/);
+    t.deepEqual([code, await book.balance()], [2, 956.9]);
+    const allowed = await load(bookedOn(day), "--check", ...advisedFlags(stderr));
+    t.regex(allowed.stderr, /warning: line 5 counts as new, but may be the book's "e10a77"/);
+    t.is(allowed.code, 0);
   }
+  for (const rows of [bookedOn(22), ["f58e21,@15,Airline,-195"]]) {
+    const { code, stderr } = await load(rows, "--check");
+    t.regex(stderr, /warning: the file lacks the book's "e10a77" of 2025-03-14/);
+    t.notRegex(stderr, /counts as new/);
+    t.is(code, 0);
+  }
+  await book.reverse("@14", "e10a77");
+  t.deepEqual([(await load(bookedOn(15))).code, await book.balance()], [0, 896.9]);
+});
+
+test.serial("an equal amount on another day stops nothing if the book shows a second card", async (t) => {
+  const book = await openBook();
+  await book.load([ids, ...settled].join("|"), ...bank);
+  await book.load(`${ids}|901,@11,Tea,-1|902,@12,Bus,-2|903,@13,Shop,-4|904,@14,Metro,-3`, ...bank);
+  const { code, stderr } = await book.load([ids, ...settled, "f58e21,@15,Metro,-3"].join("|"), ...bank);
+  t.regex(stderr, /warning: line 5 counts as new.*\nwarning: the file lacks 3 of the book's payments/);
+  t.deepEqual([code, await book.balance()], [0, 1132.9]);
+});
+
+test.serial("pending payments that are booked on any day under new identifiers are posted once", async (t) => {
+  const lags = fc.array(fc.option(fc.integer({ min: -2, max: 7 }), { freq: 3 }), { minLength: 1, maxLength: 4 });
+  const holds = fc.asyncProperty(lags, fc.boolean(), async (days, isNewestFirst) => {
+    const book = await openBook();
+    const load = (rows) => book.load([ids, ...rows].join("|"), ...bank);
+    const rowOf = (lag, i) => `${lag === null ? 50 : 61}${i}x,@${14 + lag},Shop ${lag},-${10 + i}`;
+    await load([...settled, ...days.map((_, i) => rowOf(null, i))]);
+    const before = await book.balance();
+    const rows = [...settled, ...days.map(rowOf), "0d44b1,@22,Fuel,-60"];
+    if (isNewestFirst) rows.reverse();
+    const { code, stderr } = await load(rows);
+    t.is(code, days.every((lag) => lag === null) ? 0 : 2, stderr);
+    t.like(await load(rows.filter((_, i) => !stderr.includes(`line ${i + 2}, `))), { code: 0 });
+    t.is((await book.balance()).toFixed(2), (before - 60).toFixed(2));
+  });
+  await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
 });
 
 const month = ["@03,Fuel,-40", "@18,Tea,-3", "@20,Soap,-5"];
@@ -356,6 +393,14 @@ for (const [balance, opening, posting, ...exports] of [
     t.is(await book.balance(), balance);
   });
 }
+
+test.serial("a row is named if it may be a cheque that was entered on an earlier day", async (t) => {
+  const book = await bookWithOpening();
+  await book.post("@10", "CHQ-7", "Bank=-200", "Repairs=200");
+  const { code, stderr } = await book.load(`${firstRows(1)}|@12,Cheque 7,-200`, ...bank, "--check");
+  t.regex(stderr, /warning: line 3 counts as new, but may be the book's "CHQ-7"/);
+  t.is(code, 0);
+});
 
 test.serial("an import with another counterpart is not taken for postings by hand", async (t) => {
   for (const name of ["dated", "letters", "terminal"]) {
