@@ -12,10 +12,15 @@ export function isRandom(name: string): boolean {
   return name === "Math.random()" || name.startsWith("crypto.");
 }
 
-/** Confines `Math.random()` to its lowest or highest hundredth, so that two runs take different sides of a coin. */
+/** Later numbers are not skewed, since a loop may draw until it gets the other side, as a skip list does. */
+const skewedDraws = 100;
+
+/** Confines the first results of `Math.random()` to its lowest or highest hundredth, so that two runs take different sides of a coin. */
 export function withSkewedRandom<T>(side: "low" | "high", run: () => T): T {
   const { random } = Math;
-  Math.random = () => (side === "low" ? 0 : 0.99) + random() / 100;
+  const least = side === "low" ? 0 : 0.99;
+  let draws = 0;
+  Math.random = () => (++draws > skewedDraws ? random() : least + random() / 100);
   try {
     return run();
   } finally {

@@ -309,3 +309,17 @@ test("a trial keeps the state of a version that has it outside of create", (t) =
     t.is(showOutcome(machine.apply(Uint8Array.of(1), 7, 3 + i)).text, String(2 + i));
   }
 });
+
+test("a trial ends for a version that draws random numbers until one fits", (t) => {
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 6 });
+  const create = () => {
+    // As a skip list chooses a level. The bound keeps a failure of this test from hanging.
+    for (let level = 0; Math.random() < 0.5; level++) if (level > 10_000) throw new Error("endless");
+    const apply = () => ({ ok: true, text: "" });
+    return { apply, query: apply, snapshot: () => Uint8Array.of(0) };
+  };
+  const hosted = { first: "first", moduleOf: () => ({ create, commandMs: 0 }), warn: t.fail };
+  const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
+  t.like(machine.versions.trial("next"), { ok: true, value: [{ random: "Math.random()" }] });
+});
