@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { readSource } from "../../client/find-source.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
-import { misleadingLayout } from "../../hopper/tools/layout-warnings.ts";
+import { obstaclesToFormatting } from "../../hopper/tools/layout-warnings.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { type Context, fail, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -30,11 +30,15 @@ export function hopperFmt(this: Context, { check }: HopperFmtFlags, ...files: re
       return;
     }
     if (formatted === source.value.text) continue;
-    const places = misleadingLayout(source.value.text);
+    const places = obstaclesToFormatting(source.value.text, formatted);
     if (places.length > 0) {
       const { stderr } = this.process;
       stderr.write(`${showDiagnostics(file, source.value.text, places, { color: hasColors(this, stderr) })}\n`);
-      fail(this, exitCodes.failed, `${file} is left as it is, since formatting would hide this; correct it first`);
+      fail(
+        this,
+        exitCodes.failed,
+        `${file} is left as it is, since the formatted text would mislead; correct this first`,
+      );
       continue;
     }
     this.process.stdout.write(`${file}\n`);

@@ -19,7 +19,7 @@ import { isMisleading, misleadingNotice } from "../../hopper/check/misleading.ts
 import type { Span } from "../../hopper/syntax/tree.ts";
 import { type Analysis, analyse, definitionAt, hoverAt } from "../../hopper/tools/analysis.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
-import { misleadingLayout } from "../../hopper/tools/layout-warnings.ts";
+import { obstaclesToFormatting } from "../../hopper/tools/layout-warnings.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import type { Context } from "../context.ts";
 
@@ -142,7 +142,7 @@ function locationOf(documents: Documents, source: Source, span: Span): Location 
 
 function formatted(document: TextDocument): TextEdit[] {
   const { text } = sourceOf(document);
-  if (misleadingLayout(text).length > 0) return [];
   const newText = formatModule(text) ?? text;
+  if (obstaclesToFormatting(text, newText).length > 0) return [];
   return newText === text ? [] : [{ range: rangeOf(document, { start: 0, end: text.length }), newText }];
 }

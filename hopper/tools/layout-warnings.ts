@@ -1,6 +1,7 @@
 /** Finds the places where a module's layout suggests another program. */
 import { isAboutLayout } from "../check/reader/indentation.ts";
 import { type Parsed, parseModule } from "../check/reader/parse.ts";
+import { readTokens } from "../check/reader/tokens.ts";
 import type { Diagnostic } from "../check/report.ts";
 
 /** The places that all rules accept. */
@@ -12,10 +13,28 @@ export function layoutWarnings(
   return [...secondLines.filter(({ span }) => !refused.has(span.start)), ...mixedIndentation(source)];
 }
 
-/** All places, whether refused or accepted. Formatting would remove the only sign of what their author meant. */
-export function misleadingLayout(source: string): readonly Diagnostic[] {
+/** Formatting must neither remove the only sign of what an author meant, nor add a misleading one. */
+export function obstaclesToFormatting(source: string, formatted: string): readonly Diagnostic[] {
+  const places = misleadingLayout(source);
+  return places.length > 0 ? places : misleadingOnceFormatted(source, formatted);
+}
+
+/** All places, whether refused or accepted. */
+function misleadingLayout(source: string): readonly Diagnostic[] {
   const parsed = parseModule(source);
   return [...[...parsed.diagnostics, ...parsed.misleading].filter(isAboutLayout), ...layoutWarnings(source, parsed)];
+}
+
+/** The places in `source` that mislead only once it is `formatted`. Both texts have the same tokens. */
+function misleadingOnceFormatted(source: string, formatted: string): readonly Diagnostic[] {
+  const before = readTokens(source).tokens;
+  const after = readTokens(formatted).tokens;
+  return misleadingLayout(formatted).map((found) => ({
+    ...found,
+    message: `once formatted, ${found.message}`,
+    span: before[after.findIndex(({ span }) => span.start === found.span.start)]?.span ?? found.span,
+    hint: "start the statement above on a line of its own, or put braces around its branches",
+  }));
 }
 
 /** The first such line of each declaration. The checker counts a tab as one column, so it cannot tell how these lines look. */

@@ -109,6 +109,7 @@ test("fmt leaves a misleading file alone, names the place, and goes on with the 
     ["if c then\n  mark(1)\n  mark(2)", "8:5"],
     [underThen, "7:8"],
     [withTab, "7:1"],
+    [" mark(1)\n\n\n-n", "8:1"],
   ] as const) {
     const file = fileWith(t, sourceOf(body));
     const next = fileWith(t, sourceOf("n+1"));
@@ -118,7 +119,7 @@ test("fmt leaves a misleading file alone, names the place, and goes on with the 
   }
 });
 
-test("however a module is indented, fmt keeps its errors and warnings, and formats it if it has none", async (t) => {
+test("however a module is indented, fmt keeps its errors and warnings, adds none, and otherwise formats it", async (t) => {
   // Each `~` becomes a blank or a new line.
   const statement = fc.constantFrom(
     "mark(1)",
@@ -151,8 +152,9 @@ test("however a module is indented, fmt keeps its errors and warnings, and forma
       const { code } = await runJunoHere(["hopper", "fmt", file]);
       const after = readFileSync(file, "utf8");
       const before = codesOf(text);
-      t.true(new Set(codesOf(after)).isSupersetOf(new Set(before)), text);
-      t.is(after, code === 0 || before.length === 0 ? formatModule(text) : text);
+      t.deepEqual(new Set(codesOf(after)), new Set(before), text);
+      const isSound = before.length === 0 && codesOf(formatModule(text) ?? "").length === 0;
+      t.is(after, code === 0 || isSound ? formatModule(text) : text);
       if (code === 0) seen.formatted++;
       else if (codesOf(formatModule(text) ?? "").length === 0) seen.protected++;
     },
