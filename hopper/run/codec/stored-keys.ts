@@ -27,7 +27,8 @@ export type KeyPlan = {
 /** The longest `order` of a row's key, and room for one wide write at its end. */
 const { bytes: output, view: outputView } = newCopy(limits.valueBytes + 4);
 /** The state of the running translation. */
-const pass: { at: number; written: number; nesting: number; limbs: number[] } = {
+const pass: { view: DataView; at: number; written: number; nesting: number; limbs: number[] } = {
+  view: outputView,
   at: 0,
   written: 0,
   nesting: 0,
@@ -66,6 +67,7 @@ export function readStoredEntry<Source extends Input>(
   plan: readonly [KeyPlan],
   readValue: (source: Source) => Value,
 ): MapEntry {
+  pass.view = source.view;
   pass.at = source.at;
   pass.written = 0;
   pass.nesting = 0;
@@ -199,12 +201,29 @@ function translateOneByteItems(bytes: Uint8Array, at: number, most: number, kind
   if (written + 3 * most > limits.valueBytes) refuse("too large");
   const view = outputView;
   const prefix = pairHead + kind * 0x100;
-  for (let i = 0; i < most; i++) {
+  for (let i = most < longRun ? 0 : translateEqualItems(at, most, prefix, written); i < most; i++) {
     const lead = bytes[at + i] ?? 0;
     if (!isOneByte(lead)) return i;
     view.setInt32(written + 3 * i, prefix + lead * 0x10000, true);
   }
   return most;
+}
+
+/** From this many equal items on, copying their translation is faster than repeating it. */
+const longRun = 128;
+
+/** The same for the items that equal the first, as all empty lists do. */
+function translateEqualItems(at: number, most: number, prefix: number, written: number): number {
+  const { view } = pass;
+  const lead = view.getUint8(at);
+  const four = lead * 0x01010101;
+  let count = 0;
+  while (count + 4 <= most && view.getUint32(at + count, true) === four) count += 4;
+  if (count < longRun) return 0;
+  outputView.setInt32(written, prefix + lead * 0x10000, true);
+  for (let done = 1; done < count; done *= 2)
+    output.copyWithin(written + 3 * done, written, written + 3 * Math.min(done, count - done));
+  return count;
 }
 
 function reach(depth: number): void {

@@ -175,11 +175,15 @@ export function lightRows({ open }: Page): readonly Row[] {
 export function packRows(page: Page, rows: readonly Row[], valueBytes: (value: Value) => string): void {
   const { packed } = page;
   const others: RowBytes[] = [];
+  let previous: Value | undefined;
+  let value = "";
   for (const row of rows) {
     row.isOpen = false;
     if (row.value === undefined) throw new Error("assert: between commands each row has a value");
-    const value =
-      row.value === row.decoded && row.packed !== undefined ? valueAt(row.packed, row.place) : valueBytes(row.value);
+    if (row.value === row.decoded && row.packed !== undefined) value = valueAt(row.packed, row.place);
+    // A command pays once for building a value, however many rows it puts that into.
+    else if (row.value !== previous) value = valueBytes(row.value);
+    previous = row.value;
     if (row.packed !== packed || !putBack(packed, row.place, value)) others.push({ bytes: row.bytes, value });
   }
   const places = placesIn(packed);

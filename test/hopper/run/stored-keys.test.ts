@@ -69,3 +69,19 @@ test("records around the longest short head, and keys around the deepest nesting
     t.is(JSON.stringify(trusted), JSON.stringify(checked));
   }
 });
+
+test("keys with long runs of equal items are the same", (t) => {
+  const lists: Shape = { of: "list", item: { of: "Nat" } };
+  const kinds: readonly (readonly [Shape, readonly Value[]])[] = [
+    [{ of: "Nat" }, [0, 23, 24]],
+    [{ of: "Bool" }, [true, false, true]],
+    [lists, [{ items: [] }, { items: [0] }, { items: [] }]],
+  ];
+  const runs = fc.array(fc.tuple(fc.nat(2), fc.constantFrom(1, 127, 128, 129, 131, 256, 300)), { maxLength: 4 });
+  const holds = fc.property(fc.constantFrom(...kinds), runs, ([item, values], lengths) => {
+    const items = lengths.flatMap(([which, length]) => Array(length).fill(values[which]));
+    const [trusted, checked] = decodedTwice({ of: "list", item }, [{ items }]);
+    t.is(JSON.stringify(trusted), JSON.stringify(checked));
+  });
+  fc.assert(holds, seededRuns(100));
+});
