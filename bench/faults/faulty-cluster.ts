@@ -10,6 +10,7 @@
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { type CallThread, startCalledThread } from "../harness/called-thread.ts";
 import { moduleFile } from "../harness/installation.ts";
+import { watchOtherPrograms } from "../harness/machine.ts";
 import { longestWaitMs } from "../harness/open-loop.ts";
 import type { Session } from "../harness/session.ts";
 import { startVariant, type Use, type Variant, type VariantCluster } from "../harness/sweep.ts";
@@ -94,10 +95,13 @@ export async function startFaultyCluster(
   return { cluster, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
-async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Promise<BegunFault> {
+async function beginFault(kind: FaultKind, stage: Stage, { say, journal }: Session): Promise<BegunFault> {
   const { cluster, program, cleaning } = stage;
   const loadEnd = cleaning.adopt(new AbortController(), (controller) => controller.abort());
   const programMs = async (): Promise<number> => (kind.program ? program((calls) => calls.cpuMs()) : 0);
+  const record = journal.clusters.at(-1);
+  const nodesBeforeMs = await cluster.cpuMs();
+  const otherProgramsSince = watchOtherPrograms();
   const programBeforeMs = await programMs();
   const leader = await cluster.leader();
   const before = await cluster.statuses();
@@ -114,6 +118,11 @@ async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Prom
     end: async () => {
       loadEnd.abort();
       const programShare = ((await programMs()) - programBeforeMs) / (performance.now() - startedAt);
+      // The other faults kill or suspend a node, whose processor time then cannot be read.
+      if (kind.program && record !== undefined) {
+        const share = otherProgramsSince((await cluster.cpuMs()) - nodesBeforeMs);
+        record.otherPrograms = Math.max(record.otherPrograms ?? 0, share);
+      }
       const report = await end();
       const figures = figuresOf(report);
       if (kind.program) figures.push([programMetric, "% of a core", 100 * programShare]);

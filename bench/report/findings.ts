@@ -95,10 +95,13 @@ export function factsOf(file: RunFile): Record<string, string | undefined> {
   };
 }
 
-/** During each measurement; for a run that observes none, during each cluster's life. */
-export function leaderChangesOf({ conditions }: RunFile): { readonly name: string; readonly count: number }[] {
+/** During each measurement; for a run that observes none, or only the time before a fault, during each cluster's life. */
+export function leaderChangesOf({
+  conditions,
+  settings,
+}: RunFile): { readonly name: string; readonly count: number }[] {
   const { clusters = [], observations = [] } = conditions ?? {};
-  return observations.length > 0
+  return observations.length > 0 && settings.fault === undefined
     ? observations.map(({ name, leaderChanges }) => ({ name, count: leaderChanges }))
     : clusters.map(({ name, elections, handOvers }) => ({ name, count: elections + handOvers }));
 }
