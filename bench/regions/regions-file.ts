@@ -23,6 +23,7 @@ export function readRegionsFile(file: string): Checked<Regions> {
     return parseRegions(file, readTextFile(file));
   } catch (error) {
     const { code, message } = Object(error);
+    if (code === "EISDIR") return { ok: false, reason: `${file}: is a folder; give --regions a TOML file` };
     return { ok: false, reason: `${file}: ${code === "ENOENT" ? "no such file; correct --regions" : message}` };
   }
 }
@@ -68,7 +69,8 @@ function flawsOfShape(root: Table, mentions: Mentions): Flaw[] {
       flaws.push({ path: [section, from], reason: `${from} must list its round trips, as in ${example}` });
     for (const [to, ms] of entriesOf(row)) {
       if (typeof ms === "number" && ms >= 0 && ms <= roundTripMsMax) continue;
-      const reason = `${from} to ${to} must be a number of milliseconds from 0 to ${roundTripMsMax}`;
+      const number = typeof ms === "string" ? "an unquoted number" : "a number";
+      const reason = `${from} to ${to} must be ${number} of milliseconds from 0 to ${roundTripMsMax}`;
       flaws.push({ path: [section, from, to], reason });
     }
   }

@@ -38,6 +38,7 @@ test("a mistake is refused with its line", (t) => {
     [["a = { b = 1 }", "# b", "b.a = 2"], /^r.toml:4: b to a is 2 ms, but a to b is 1 ms/],
     [["[roundTripMs.a]", "b = 1", "c = -1"], /^r.toml:4: a to c must be a number/],
     [["a.b = 2001", "a.c = nan", 'a.d = "9"'], /^r.toml:2: .*\nr.toml:3: .*\nr.toml:4: .* from 0 to 2000$/],
+    [['a.b = "90"'], /^r.toml:2: a to b must be an unquoted number/],
     [["a = 5"], /^r.toml:2: a must list its round trips/],
     [['a = { "<b>" = 1 }'], /^r.toml:2: the name "<b>" must/],
     [["a = {}", "[nodes]"], /^r.toml:3: "nodes" is unknown/],
@@ -45,6 +46,7 @@ test("a mistake is refused with its line", (t) => {
     [[], /^r.toml: list 1 to 64 regions/],
   ] as const)
     t.throws(() => mustHave(parsed(...lines)), { message: reason });
+  t.like(readRegionsFile("examples"), { reason: "examples: is a folder; give --regions a TOML file" });
   t.like(readRegionsFile("lost.toml"), { reason: "lost.toml: no such file; correct --regions" });
   t.throws(() => variantsOf({ regions: "r.toml", delay: [5] }, { settings: new Map() }), {
     message: /leave out --delay or --regions/,
