@@ -205,6 +205,11 @@ export function limitsOf({ conditions, setup }: RunFile): Limit[] {
   });
 }
 
+/** Nodes are not observed under a fault, since a faulty one may not answer. */
+function limitedBy({ settings }: RunFile): string {
+  return settings.fault === undefined ? "Limited by" : "Before the fault, the rate was limited by";
+}
+
 function limitLines(file: RunFile): string[] {
   const limits = limitsOf(file);
   const names = new Set(file.conditions?.observations.map(({ name }) => name));
@@ -213,7 +218,7 @@ function limitLines(file: RunFile): string[] {
     const { long, subject } = at(all, 0);
     const { min, max } = spreadOf(all.map(({ share }) => Math.min(100, Math.round(100 * share))));
     const where = all.length === names.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
-    return `Limited by ${long} (${subject} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
+    return `${limitedBy(file)} ${long} (${subject} ${min === max ? min : `${min} to ${max}`} % busy)${where}.`;
   });
 }
 
@@ -226,12 +231,13 @@ export function limitLine(file: RunFile, labelOf: (name: string) => string = (na
   const named = groups.map(([resource, all], i) =>
     i === 0 ? resource : `With ${all.map(({ name }) => labelOf(name)).join(" or ")}, the limit is ${resource}`,
   );
-  const line = `Limited by ${named.join(". ")}.`;
-  if (line.length <= lineCharactersMax) return line;
+  const line = `${limitedBy(file)} ${named.join(". ")}.`;
+  // Naming a fault would suggest that it had caused the limit.
+  if (line.length <= lineCharactersMax && file.settings.fault === undefined) return line;
   const counted = groups.map(
     ([resource, all], i) => `${resource} in ${all.length}${i === 0 ? ` of ${limits.length} cases` : ""}`,
   );
-  return `Limited by ${counted.join(", by ")}.`;
+  return `${limitedBy(file)} ${counted.join(", by ")}.`;
 }
 
 /** Small batches keep the cores busy with votes. A sweep shows that: with more messages in flight, a command costs less than half. */

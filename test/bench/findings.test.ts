@@ -56,6 +56,15 @@ test("a caption names the exceptions to its limit, or counts them if the names a
   );
 });
 
+test("a flood with faults counts all changes of the leader, and says that its limits are those before the fault", (t) => {
+  const calm = runOn("ext4", 3, "packed", 16);
+  const clusters = [{ name: "forge", layouts: ["single"], timeoutScale: 1, elections: 7, handOvers: 0 }];
+  const conditions = { warmUps: [], observations: [], ...calm.conditions, clusters };
+  const run = { ...calm, settings: { fault: ["forge"] }, conditions };
+  t.regex(findingsOf(run).join("\n"), /^Before the fault, .*leader changes 7 \(forge\)/s);
+  t.regex(limitLine(run), /^Before the fault, the rate was limited by the commands in flight in 1 of 2 cases/);
+});
+
 test("limits and warnings have a short form of their own for cells and captions", (t) => {
   const run = runOn("tmpfs (in memory)", 3, "packed", 16);
   t.like(limitsOf(run), [
