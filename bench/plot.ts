@@ -9,6 +9,7 @@ import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
 import { readRun, runFilesAt } from "./compare.ts";
 import { coresBenchmark } from "./cores.ts";
+import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
@@ -154,6 +155,8 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
   const other = runs.find(({ benchmark }) => benchmark !== first.benchmark);
   if (other !== undefined)
     throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
+  if (new Set(runs.map((run) => hasShares(run.summary))).size > 1)
+    throw new Error("floods with and without --fault have different pictures; plot them separately");
   const summary = runs.flatMap((run, i) =>
     run.summary.map((one) => ({ ...one, series: labelled(at(labels, i), one.series) })),
   );

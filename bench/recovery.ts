@@ -1,7 +1,7 @@
 /** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FaultKind, type Moment, momentMetrics, settleMsMax, victimMetric } from "./faults/fault.ts";
+import { type FaultKind, type Moment, momentMetrics, victimMetric } from "./faults/fault.ts";
 import { faultKinds } from "./faults/fault-kinds.ts";
 import {
   type BegunFault,
@@ -207,9 +207,7 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
       const begun = await begin();
       const plannedEnd = begun.at + secondsAfter * 1000;
       loadEnd = () =>
-        begun.isSettled()
-          ? plannedEnd
-          : Math.min(performance.now() + afterSettlingMs, plannedEnd + scale * settleMsMax);
+        begun.isSettled() ? plannedEnd : Math.min(performance.now() + afterSettlingMs, plannedEnd + faulty.settleMsMax);
       return begun;
     } catch (error) {
       // After a failure, the loop must end too.

@@ -4,6 +4,7 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { BenchCluster } from "../harness/bench-cluster.ts";
 import type { Logged } from "../harness/machine.ts";
 import { at } from "../harness/workloads.ts";
+import { freshStatuses } from "./fresh-statuses.ts";
 import { countText, namesText } from "./story-words.ts";
 
 const agreeWithinMs = 60_000;
@@ -30,15 +31,27 @@ export async function auditLogs(
     .filter(({ role }) => role !== "leader")
     .reduce((oldest, node) => (node.uptimeMs > oldest.uptimeMs ? node : oldest));
   const clients = await cluster.audit(audited.id, after);
-  const total = (kind: keyof Logged): number => clients.slice(0, keys).reduce((sum, logged) => sum + logged[kind], 0);
-  const { repeats = 0, stale = 0 } = audited.counters.applier ?? {};
-  const appliedAgain = Math.max(0, total("repeats") - repeats - stale);
-  requireEachOnce(answered, total("commands") + appliedAgain);
+  checkCounts({ keys, answered }, clients, audited);
   const lines = [
     `Audit: ${namesText(honest)} have the same log of ${countText(audited.commitIndex)} entries, and all its signatures are valid.`,
     `The load got ${countText(answered)} answers, and exactly as many of its commands took effect.`,
   ];
   return { lines, spares: clients.slice(keys) };
+}
+
+/** Commands and copies are checked separately, so that a doubled command cannot make up for a missing one. */
+export function checkCounts(
+  { keys, answered }: Pick<Expected, "keys" | "answered">,
+  clients: readonly Logged[],
+  { name, counters }: Pick<NodeStatus, "name" | "counters">,
+): void {
+  const logged = clients.slice(0, keys).reduce((sum, { commands }) => sum + commands, 0);
+  requireEachOnce(answered, logged);
+  // The node's counters cover all clients and the whole log.
+  const copies = clients.reduce((sum, { repeats }) => sum + repeats, 0);
+  const skipped = (counters.applier?.repeats ?? 0) + (counters.applier?.stale ?? 0);
+  if (skipped < copies)
+    throw new Error(`the audit found commands doubled: ${name} skipped only ${skipped} of ${copies} copies in its log`);
 }
 
 export function requireEachOnce(answered: number, applied: number): void {
@@ -58,12 +71,12 @@ export function haveSameLog(nodes: readonly LogEnd[]): boolean {
   return nodes.every(({ commitIndex, appliedIndex }) => commitIndex === end && appliedIndex === end);
 }
 
-async function untilAgreed({ statuses, signal }: BenchCluster, culprit: number | undefined): Promise<NodeStatus[]> {
+async function untilAgreed(cluster: BenchCluster, culprit: number | undefined): Promise<NodeStatus[]> {
   const deadline = performance.now() + agreeWithinMs;
   while (performance.now() < deadline) {
-    const honest = (await statuses()).filter(({ id }) => id !== culprit);
+    const honest = (await freshStatuses(cluster)).filter(({ id }) => id !== culprit);
     if (haveSameLog(honest)) return honest;
-    await sleep(100, undefined, { signal });
+    await sleep(100, undefined, { signal: cluster.signal });
   }
   throw new Error(`the honest nodes did not reach the same log index within ${agreeWithinMs / 1000} s`);
 }

@@ -51,9 +51,6 @@ export type RunningFault = {
   readonly end: () => Promise<FaultReport>;
 };
 
-/** The load goes on for at most so long until a fault is settled. */
-export const settleMsMax = 60_000;
-
 export const momentMetrics = {
   noticed: "time until a follower asked for a new leader",
   replaced: "time until the leader was replaced",

@@ -27,7 +27,10 @@ import {
   victimMetric,
 } from "./fault.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
+import { freshStatuses } from "./fresh-statuses.ts";
 import { timeText } from "./story-words.ts";
+
+const unscaledSettleMsMax = 60_000;
 
 export type Figure = readonly [metric: string, unit: string, value: number];
 export type EndedFault = FaultReport & { readonly culprit: number | undefined; readonly figures: readonly Figure[] };
@@ -40,6 +43,8 @@ export type BegunFault = {
 
 export type FaultyCluster = AsyncDisposable & {
   readonly cluster: VariantCluster;
+  /** The load goes on for at most so long until the fault is settled. It grows with the cluster's timeouts. */
+  readonly settleMsMax: number;
   /** To be called after the warm-up, while no command is in flight. */
   readonly prepareRun: () => Promise<FaultRun>;
 };
@@ -82,7 +87,7 @@ export async function startFaultyCluster(
   await kind.prepare?.(stage);
   const prepareRun = async (): Promise<FaultRun> => {
     if (kind.program) await program(async (calls) => calls.readKeys(await cluster.leader()));
-    const after = Math.max(...(await cluster.statuses()).map(({ commitIndex }) => commitIndex));
+    const after = Math.max(...(await freshStatuses(cluster)).map(({ commitIndex }) => commitIndex));
     const audit: FaultRun["audit"] = async (answered, { culprit, lines, checkLog }) => {
       session.say("Auditing the honest nodes' logs.");
       const audited = await auditLogs(cluster, { culprit, keys, after, answered });
@@ -92,7 +97,8 @@ export async function startFaultyCluster(
     return { begin: () => beginFault(kind, stage, session), audit };
   };
   const kept = starting.move();
-  return { cluster, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const settleMsMax = unscaledSettleMsMax * Math.max(1, record?.timeoutScale ?? 1);
+  return { cluster, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 async function beginFault(kind: FaultKind, stage: Stage, { say, journal }: Session): Promise<BegunFault> {

@@ -16,7 +16,6 @@ import { settingsOf } from "../harness/workloads.ts";
 import type { Measured } from "../report/run-file.ts";
 import { labelled } from "../report/series.ts";
 import { rateBetween, type Total, windowMs, worstRate } from "./answer-rates.ts";
-import { settleMsMax } from "./fault.ts";
 import { faultKinds } from "./fault-kinds.ts";
 import {
   type EndedFault,
@@ -137,7 +136,10 @@ function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposab
 
 type Faulted = { readonly totals: Total[]; readonly fromMs: number; readonly toMs: number; readonly ended: EndedFault };
 
-async function floodWithFault({ cluster, prepareRun }: FaultyCluster, flood: TimedFlood): Promise<Faulted> {
+async function floodWithFault(
+  { cluster, settleMsMax, prepareRun }: FaultyCluster,
+  flood: TimedFlood,
+): Promise<Faulted> {
   const { begin, audit } = await prepareRun();
   const totals: Total[] = [];
   using _counting = countAnswers(cluster, totals);

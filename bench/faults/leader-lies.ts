@@ -1,17 +1,13 @@
 /** The faults of a lying leader: starts each lie, proves that it happened, and reports how the others reacted. */
-import { type Database, integerOf } from "../../ledger/sqlite.ts";
-import { readEvidence } from "../../ledger/store/evidence-rows.ts";
-import type { Evidence } from "../../wire/durable.ts";
-import type { Checked } from "../../wire/types.ts";
 import { longestWaitMs, runOpenLoop } from "../harness/open-loop.ts";
 import { at } from "../harness/workloads.ts";
 import { requireEachOnce } from "./audit-logs.ts";
 import { smallCommand } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene } from "./fault.ts";
 import { forgedText, type Lie } from "./lying-leader.ts";
-import { readLedger } from "./read-ledger.ts";
 import { connectSpareClient } from "./spare-client.ts";
-import { countText, namesText, timeText } from "./story-words.ts";
+import { keepersOf, noEvidenceLine } from "./stored-evidence.ts";
+import { countText, timeText } from "./story-words.ts";
 
 const askProgramMs = 100;
 /** Too few commands to change the load. */
@@ -75,7 +71,7 @@ export async function censor(scene: Scene): Promise<RunningFault> {
       `The leader ${leader.name} ignored all commands of ${name}, and served the other clients.`,
       reaction,
       `All ${countText(victim.sent)} commands of ${name} were answered. Its longest wait was ${timeText(longestWaitMs(victim))}.`,
-      "Evidence: none, since no signature can prove that a leader has received a command.",
+      noEvidenceLine(scene, "no signature can prove that a leader has received a command"),
     ];
     const checkLog: FaultReport["checkLog"] = (spares) => {
       requireEachOnce(1 + victim.sent, at(spares, 0).commands);
@@ -125,17 +121,4 @@ async function startLying(kind: Lie["kind"], { program, leader, spare, before, c
     };
   };
   return { isSettled: () => isSettled, stop };
-}
-
-/** Names the nodes whose ledgers have such evidence against the leader. Throws if there are none. */
-function keepersOf(kind: Evidence["kind"], { cluster, before, leader }: Scene): string {
-  const isAgainstLeader = (evidence: Evidence): boolean =>
-    evidence.kind === kind && evidence.accused.some((node) => node === leader.id);
-  const keepers = before.filter(({ id }) => readLedger(cluster.layout, id, storedEvidence).some(isAgainstLeader));
-  if (keepers.length === 0) throw notHappened(`no node has evidence against ${leader.name}`);
-  return namesText(keepers);
-}
-
-function storedEvidence(db: Database): Checked<Evidence[]> {
-  return readEvidence(db, integerOf(db.prepare("SELECT evidence FROM state").get()?.evidence) ?? 0);
 }

@@ -4,7 +4,9 @@ import { unlessAborted } from "../harness/unless-aborted.ts";
 import { at } from "../harness/workloads.ts";
 import { noiseBatchCount, noiseEveryMs, prepareLargeResult } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene, type Stage } from "./fault.ts";
+import { freshStatuses } from "./fresh-statuses.ts";
 import { connectSpareClient } from "./spare-client.ts";
+import { noEvidenceLine } from "./stored-evidence.ts";
 import { countText } from "./story-words.ts";
 
 const rateText = `up to ${countText((noiseBatchCount * 1000) / noiseEveryMs)}`;
@@ -22,7 +24,7 @@ export async function noisyValidator(scene: Scene): Promise<RunningFault> {
     const lines = [
       `The follower ${follower.name} sent each peer ${rateText} useless messages a second: signed timeouts, votes and requests for old entries.`,
       `The other nodes set ${countText(surplus)} of them aside without checking their signatures, and answered ${countText(served)} requests for entries.`,
-      "Evidence: none, since each message is valid on its own.",
+      noEvidenceLine(scene, "each message is valid on its own"),
     ];
     return { beganAt, moments: {}, lines };
   };
@@ -54,7 +56,7 @@ export async function noisyClients(scene: Scene): Promise<RunningFault> {
       `Two clients each sent every node ${rateText} commands a second.`,
       `Every eighth signature of ${forger.name} was wrong, and ${repeater.name} repeated one command with a large result.`,
       `The nodes refused ${countText(refused)} wrong signatures, and left ${countText(dropped)} repeats unanswered.`,
-      "Evidence: none, since nodes keep it only against validators.",
+      noEvidenceLine(scene, "nodes keep it only against validators"),
     ];
     return { beganAt, moments: {}, lines, checkLog };
   };
@@ -64,5 +66,5 @@ export async function noisyClients(scene: Scene): Promise<RunningFault> {
 /** The growth of a counter since the fault began, on all nodes together. */
 async function growthOf({ cluster, before }: Scene, read: (node: NodeStatus) => number | undefined): Promise<number> {
   const total = (nodes: readonly NodeStatus[]): number => nodes.reduce((sum, node) => sum + (read(node) ?? 0), 0);
-  return total(await cluster.statuses()) - total(before);
+  return total(await freshStatuses(cluster)) - total(before);
 }

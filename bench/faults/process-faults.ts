@@ -4,6 +4,7 @@ import type { BenchCluster } from "../harness/bench-cluster.ts";
 import { machineAt } from "../harness/machine.ts";
 import { at } from "../harness/workloads.ts";
 import { notHappened, type RunningFault, type Scene } from "./fault.ts";
+import { freshStatuses } from "./fresh-statuses.ts";
 import { countText, timeText } from "./story-words.ts";
 
 /** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
@@ -62,7 +63,7 @@ export async function slowLeader(scene: Scene): Promise<RunningFault> {
 }
 
 async function requireNewTerm({ cluster, leader }: Scene): Promise<void> {
-  if ((await cluster.statuses()).every(({ term }) => term <= leader.term))
+  if ((await freshStatuses(cluster)).every(({ term }) => term <= leader.term))
     throw notHappened(`the nodes are still in the term of ${leader.name}`);
 }
 

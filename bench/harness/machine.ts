@@ -33,7 +33,7 @@ export type NodeReading = {
   readonly coresIdleMs: number;
 };
 
-/** One client's entries in a log: distinct commands, and further copies of them, which must take no effect. */
+/** One client's entries: distinct commands after a log index, and the copies of commands in the whole log, which must take no effect. */
 export type Logged = { commands: number; repeats: number };
 
 /** Each function takes a node's name. */
@@ -146,7 +146,9 @@ async function countAudited(dir: string, name: string, after: number, signal: Ab
     signal.throwIfAborted();
     // Validators' reports are not counted.
     const logged = counts[client];
-    if (index > after && logged !== undefined) logged[seen[client]?.has(request) ? "repeats" : "commands"]++;
+    if (logged === undefined) return;
+    if (seen[client]?.has(request)) logged.repeats++;
+    else if (index > after) logged.commands++;
     seen[client]?.add(request);
   };
   const engine = "simd";

@@ -1,8 +1,9 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
 import { rateBetween, worstRate } from "../../bench/faults/answer-rates.ts";
-import { haveSameLog } from "../../bench/faults/audit-logs.ts";
+import { checkCounts, haveSameLog } from "../../bench/faults/audit-logs.ts";
 import { createFrameRewriter } from "../../bench/faults/frame-rewriter.ts";
+import { freshStatuses } from "../../bench/faults/fresh-statuses.ts";
 import { createLiar, framesInstead, type Liar, type Lie } from "../../bench/faults/lying-leader.ts";
 import { shareMetrics } from "../../bench/faults/share-report.ts";
 import type { ValidatorKeys } from "../../bench/faults/validator-keys.ts";
@@ -104,6 +105,30 @@ test("the audit waits for a node that is behind, and fails if two logs differ", 
   t.throws(() => haveSameLog([first, { ...second, logHash: "bb" }]), { message: /node0 and node1 differ at index 9/ });
 });
 
+test("the audit passes only if no command is missing and none is doubled, also if there are as many of each", (t) => {
+  for (const missing of [0, 1, 2])
+    for (const doubled of [0, 1, 2])
+      for (const spareCopies of [0, 5]) {
+        const clients = [
+          { commands: 10 - missing, repeats: 2 },
+          { commands: 1, repeats: spareCopies },
+        ];
+        const node = { name: "node0", counters: { applier: { repeats: 2 + spareCopies - doubled } } };
+        const check = () => checkCounts({ keys: 1, answered: 10 }, clients, node);
+        if (missing + doubled === 0) t.notThrows(check);
+        else t.throws(check, { message: missing > 0 ? /missing/ : /doubled/ });
+      }
+});
+
+test("checks use no status of a busy node, even if some node is always busy", async (t) => {
+  let round = 0;
+  const statuses = async () => {
+    round++;
+    return [0, 1].map((id) => ({ id, name: `node${id}`, round, busy: round % 2 === id ? ["consensus"] : [] }));
+  };
+  t.like(await freshStatuses({ statuses, signal: new AbortController().signal }), [{ round: 1 }, { round: 2 }]);
+});
+
 test("the output tells the story, and table and picture have both shares", async (t) => {
   const same = { series: "forge", xName: "", x: "", run: 1, unit: "times" };
   const rows = [
@@ -117,6 +142,7 @@ test("the output tells the story, and table and picture have both shares", async
     renderResult(run, faultsBenchmark.headline),
     /command \(forge\)\n {2}It was caught\.\n\nfault .*\nforge +0\.93 +0\.71\n/,
   );
+  t.throws(() => jointPicture([sampleRun("faults"), run]), { message: /with and without --fault/ });
   const drawn = at(faultsBenchmark.pictures(run), 0);
   t.is(drawn.name, "faults");
   for (const { spec } of [drawn, jointPicture([run, run])])
