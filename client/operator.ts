@@ -7,6 +7,7 @@
  *     await operator.close();
  */
 
+import { checkMs } from "../config/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { type SigningKey, signWith } from "../pools/signing-key.ts";
@@ -41,6 +42,8 @@ export type OperatorOptions = {
   /** Where nodes listen for clients; takes precedence over the configuration. */
   readonly urls: ReadonlyMap<NodeId, string>;
   readonly tls?: TlsOptions;
+  /** That of the nodes, whose keep-alives come later by this factor. */
+  readonly timeoutScale?: number | undefined;
   /** Gets each newer configuration that f+1 of its validators confirm. */
   readonly onChange?: (newest: InForce) => void;
 };
@@ -96,7 +99,7 @@ export function connectOperator(options: OperatorOptions): Operator {
     core: {
       // No answer counts: only its proof shows that a change is in force.
       ...{ cluster, client: undefined, verify: () => false, hash: sha256, inForce, trust: undefined },
-      limits: { ...limitsDefault, minMs: repeatMs, maxMs: repeatMs },
+      limits: { ...limitsDefault, minMs: repeatMs, maxMs: repeatMs, checkMs: checkMs * (options.timeoutScale ?? 1) },
       greeting: identity.hello,
       poll: { checks: checksFor(cluster), ask: identity.askConfiguration },
     },

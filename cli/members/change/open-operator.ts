@@ -141,7 +141,7 @@ function checkApprovers(context: Context, current: Configuration, folders: Keyri
 }
 
 function connectAs(
-  { clusterId, dir }: MemberFolders,
+  { clusterId, dir, nodes, clients: [client] }: MemberFolders,
   inForce: InForce,
   signer: Signer,
   addresses: Opened["addresses"],
@@ -152,6 +152,7 @@ function connectAs(
     cluster: clusterId,
     inForce,
     signer,
+    timeoutScale: nodes[0]?.consensus.timeoutScale ?? client?.client.timeoutScale,
     urls: new Map(urls.filter(([, url]) => url !== "")),
     ...(tls === undefined ? {} : { tls }),
     onChange: (newest) => writeKnownConfiguration(configurationIn(dir), clusterId, newest),
