@@ -128,10 +128,15 @@ export function requestsOf(errors: readonly Error[]): RequestId[] {
   return errors.flatMap((error) => (error instanceof StillPending ? error.requests : []));
 }
 
-/** Adds the details of one call to its error. One error can end several calls, so the later ones get a copy of it. */
-export function withDetails(error: Error, details: object): Error {
-  const isUnused = Object.isExtensible(error) && Object.keys(details).every((name) => !(name in error));
-  if (isUnused) return Object.assign(error, details);
+/** When each error last got the details of a call, by `performance.now`. */
+const detailedAt = new WeakMap<Error, number>();
+
+/** Adds the details of one call to its error. If that error has ended another call since `begunAt`, this one gets a copy. */
+export function withDetails(error: Error, details: object, begunAt: number): Error {
+  if (Object.isExtensible(error) && (detailedAt.get(error) ?? 0) <= begunAt) {
+    detailedAt.set(error, performance.now());
+    return Object.assign(error, details);
+  }
   const copy = Object.assign(new Error(error.message, { cause: error }), error, { name: error.name }, details);
   // The getters of a DOMException work only on the original.
   return error instanceof DOMException ? copy : Object.setPrototypeOf(copy, Object.getPrototypeOf(error));

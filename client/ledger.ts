@@ -222,11 +222,12 @@ async function sendWithReceipt(
 
 /** Waits for the end of every command, so that an error can say what became of each. */
 async function resultsOf(receipts: readonly Promise<AgreedResult>[]): Promise<Result[]> {
+  const begunAt = performance.now();
   const ends = await Promise.all(receipts.map((receipt) => receipt.then(resultOf, (error: Error) => error)));
   const errors = [...new Set(ends.filter((end) => end instanceof Error))];
   if (errors.length === 0) return ends.filter((end): end is Result => !(end instanceof Error));
   const ofAll = errors.find((error) => !(error instanceof StillPending || error instanceof RequestTaken));
-  throw withDetails(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
+  throw withDetails(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends }, begunAt);
 }
 
 function resultOf({ request, index, nodes, outcome, short }: AgreedResult): Result {

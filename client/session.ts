@@ -75,6 +75,7 @@ export type Work =
 type Running = JobHandlers & {
   readonly done: PromiseWithResolvers<void>;
   readonly onAbort: () => void;
+  readonly begunAt: number;
   /** The errors of refused commands, if there is no `onRefusal`. */
   readonly refused: Error[];
   /** True once one of its commands has ended. */
@@ -186,7 +187,15 @@ export function runJob(session: Session, work: Work, handlers: JobHandlers): Pro
     : createJob(work.payloads, work.batched, onSigned !== undefined, work.isShort, work.isStream);
   const onAbort = (): void => dispatch(session, { kind: "cancel", job });
   const done = Promise.withResolvers<void>();
-  session.jobs.set(job, { ...handlers, done, onAbort, refused: [], isBegun: false, thrown: undefined });
+  session.jobs.set(job, {
+    ...handlers,
+    done,
+    onAbort,
+    begunAt: performance.now(),
+    refused: [],
+    isBegun: false,
+    thrown: undefined,
+  });
   signal?.addEventListener("abort", onAbort, { once: true });
   dispatch(session, isSigned ? { kind: "carry", job, commands: work.commands } : { kind: "start", job });
   return done.promise;
@@ -330,9 +339,9 @@ function finishJob(
 }
 
 /** Reports the commands that may take effect although a caller's function has thrown, and returns the job's error. */
-function reportSent({ onPending, refused }: Running, sent: readonly SignedCommand[], thrown: Error): Error {
+function reportSent({ onPending, refused, begunAt }: Running, sent: readonly SignedCommand[], thrown: Error): Error {
   if (onPending === undefined)
-    return withDetails(thrown, { requests: [...requestsOf(refused), ...sent.map(({ request }) => request)] });
+    return withDetails(thrown, { requests: [...requestsOf(refused), ...sent.map(({ request }) => request)] }, begunAt);
   for (const { request, position } of sent) onPending(new StillPending([request], thrown), position);
   return thrown;
 }

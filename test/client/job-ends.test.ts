@@ -160,4 +160,5 @@ test.serial("sendAll rejects with the error of onSigned, and its results tell se
   t.true(first.results.slice(0, 256).every((end) => end instanceof StillPending && end.cause === thrown));
   t.true(first.results.length === 300 && first.results.slice(256).every((end) => end === thrown));
   t.deepEqual([second instanceof RangeError, second.code, second.results.length], [true, "ENOSPC", 2]);
+  await t.throwsAsync(ledger.sendAll(["a"], { onSigned }), { is: thrown });
 });
