@@ -74,7 +74,7 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
-    repeaters: new Map(),
+    repeatsAnswered: { byPayer: new Map(), largePaidAt: Number.NEGATIVE_INFINITY },
     appliedIndex,
   };
 }

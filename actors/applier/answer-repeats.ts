@@ -1,18 +1,16 @@
 /** Answers commands that were sent again, at the cost of the member that delivered them: a result may be far larger. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
-import { createRequestWindow, mark, type RequestWindow, standingOf } from "../../consensus/request-window.ts";
-import type { RequestId } from "../../wire/types.ts";
+import { createRequestWindow, mark, type RequestWindow, tookNoEffect } from "../../consensus/request-window.ts";
 import { type Post, tally } from "../mailbox.ts";
-import { costs, isPeerAccount, msToPayFor, wasteMax } from "../receiver/accounts.ts";
+import { costs, isPeerAccount } from "../receiver/accounts.ts";
 import type { State } from "./applier-state.ts";
 import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
 
-/** The repeats that one client's account has delivered. */
-export type Repeater = {
-  /** Window i has the requests that were answered again more than i times. */
-  readonly answered: RequestWindow[];
-  /** The time at which its waste is paid for, if no other client wastes. */
-  paidAt: number;
+export type RepeatsAnswered = {
+  /** For each client's account: window i has the requests that were answered again more than i times. */
+  readonly byPayer: Map<number, RequestWindow[]>;
+  /** The time at which the large answers of all clients are paid for. */
+  largePaidAt: number;
 };
 
 type Charge = { cost: number; waste: number };
@@ -29,6 +27,13 @@ export const repeatsCostMax = 50_000;
  */
 export const usefulRepeatsMax = 6;
 
+/**
+ * The cost of the large results that all clients together get again at once, and its income: a twentieth of the time. First repeats count too,
+ * since a client can save up many large results.
+ */
+const largeCostMax = 2 * repeatsCostMax;
+const largeCostPerMs = 50;
+
 /** Queues the answers, and returns the charges for them. */
 export function answerRepeats(state: State, requests: readonly RepeatedCommand[]): readonly Post[] {
   const now = state.io.now();
@@ -43,45 +48,30 @@ export function answerRepeats(state: State, requests: readonly RepeatedCommand[]
     byPayer.set(payer, charge);
     if (charge.cost >= repeatsCostMax) tally(state.counters, "repeats dropped");
     else if (isPeerAccount(payer)) charge.cost += answerAtCost(state, repeated, unaskedBytesMax);
-    else answerClient(state, repeated, repeaterOf(state, payer), charge, now);
+    else answerClient(state, repeated, payer, charge, now);
   }
   const charges = [...byPayer].map(([payer, { cost, waste }]) => [payer, cost, waste] as const);
   return charges.length === 0 ? [] : [{ to: "receiver", mail: { kind: "charge", charges } }];
 }
 
-function repeaterOf({ repeaters }: State, payer: number): Repeater {
-  const repeater = repeaters.get(payer) ?? { answered: [], paidAt: Number.NEGATIVE_INFINITY };
-  repeaters.set(payer, repeater);
-  return repeater;
-}
+function answerClient(state: State, repeated: RepeatedCommand, payer: number, charge: Charge, now: number): void {
+  const { repeatsAnswered, results } = state;
+  const unpaid = Math.max(0, repeatsAnswered.largePaidAt - now) * largeCostPerMs;
+  const { owed } = results;
+  const cost = answerAtCost(state, repeated, unpaid < largeCostMax ? undefined : unaskedBytesMax);
+  const isLarge = results.owed - owed > unaskedBytesMax;
+  const isDropped = unpaid >= largeCostMax && results.owed === owed;
+  if (isLarge) repeatsAnswered.largePaidAt = now + (unpaid + cost) / largeCostPerMs;
 
-function answerClient(state: State, repeated: RepeatedCommand, repeater: Repeater, charge: Charge, now: number): void {
-  const earlier = countRepeat(repeater, repeated.request);
-  // Thousands of repeats may be on their way here when the receiver stops reading their client.
-  if (earlier > 0 && repeater.paidAt - now > msToPayFor(wasteMax)) {
-    tally(state.counters, "repeats dropped");
-    charge.waste += costs.item + costs.command;
-    return;
-  }
-  const { owed } = state.results;
-  const cost = answerAtCost(state, repeated);
+  const windows =
+    repeatsAnswered.byPayer.get(payer) ?? Array.from({ length: usefulRepeatsMax }, () => createRequestWindow());
+  repeatsAnswered.byPayer.set(payer, windows);
+  const unmarked = windows.find((window) => tookNoEffect(window, repeated.request));
+  if (isDropped) tally(state.counters, "repeats dropped");
+  else if (unmarked !== undefined) mark(unmarked, repeated.request);
+  const isWaste = isLarge || isDropped ? unmarked !== windows[0] : unmarked === undefined;
   charge.cost += cost;
-  const isLarge = state.results.owed - owed > unaskedBytesMax;
-  if (earlier < (isLarge ? 1 : usefulRepeatsMax)) return;
-  charge.waste += costs.item + costs.command + cost;
-  repeater.paidAt = Math.max(repeater.paidAt, now) + msToPayFor(cost);
-}
-
-/** Returns the number of earlier repeats of this request, up to `usefulRepeatsMax`. */
-function countRepeat({ answered }: Repeater, request: RequestId): number {
-  for (let earlier = 0; earlier < usefulRepeatsMax; earlier++) {
-    const window = answered[earlier] ?? createRequestWindow();
-    answered[earlier] = window;
-    if (standingOf(window, request) !== "fresh") continue;
-    mark(window, request);
-    return earlier;
-  }
-  return usefulRepeatsMax;
+  if (isWaste) charge.waste += costs.item + costs.command + cost;
 }
 
 function answerAtCost(state: State, repeated: RepeatedCommand, bytesMax?: number): number {

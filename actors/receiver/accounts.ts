@@ -5,7 +5,7 @@
  * Accounts have two incomes: a small part of the time that passes, and with each commit what it costs to deliver its
  * entries. So useful traffic pays for itself at any speed, and useless traffic is bounded.
  *
- * Some costs of a client are *waste*: failed checks, and answers that it has had several times. Commits do not pay for those,
+ * Some costs of a client are *waste*: failed checks, copies in a batch, and answers that it has had several times. Commits do not pay for those,
  * and all clients share one small allowance for them.
  * Source: docs/internals/flow-control.md, Accounts.
  */
@@ -61,7 +61,7 @@ export const voteReserve: number = balanceMax / 2;
 
 /** Parts of one processor's time: for all peers together, at least for one, and for any other account. */
 const ofAllPeers = 0.1;
-const ofOnePeerMin = 0.01;
+export const ofOnePeerMin = 0.01;
 const ofOthers = 0.03;
 
 /** The waste that all clients together may cause at once: a twentieth of the shortest election timeout. */
@@ -69,7 +69,7 @@ export const wasteMax = 50_000;
 /** However many others waste, a client may repeat some thirty small commands needlessly. */
 export const wasteOfOneMin = 2000;
 /** The part of one processor's time that pays for the waste of all clients. */
-const ofAllWaste = 0.02;
+export const ofAllWaste = 0.02;
 
 /** The cost of a small command that comes in a signed message of its own. */
 export const deliveryCost: number = costs.frame + 2 * (costs.item + costs.command);
@@ -111,7 +111,7 @@ export function charge({ used }: Accounts, account: Account, cost: number): void
   account.isUsed = true;
 }
 
-/** Counts a cost as waste too. Peers have no such limit, since their connections carry votes. */
+/** Counts a cost as waste too. For peers, whose connections carry votes, see noisy-peers.ts. */
 export function chargeWaste(accounts: Accounts, account: Account, cost: number): void {
   if (!isPeerAccount(account.id)) setWasted(accounts, account, Math.min(account.wasted + cost, balanceMax));
 }
@@ -123,9 +123,9 @@ function setWasted({ wasting }: Accounts, account: Account, wasted: number): voi
   account.isWasteful = wasted > Math.max(wasteMax / wasting.size, wasteOfOneMin);
 }
 
-/** The shortest time that pays for this waste. */
-export function msToPayFor(waste: number): number {
-  return waste / (1000 * ofAllWaste);
+/** Waste shows only after the work is done, so a client that has caused some gets little work at a time. */
+export function isSuspect({ wasted }: Account): boolean {
+  return wasted > wasteOfOneMin;
 }
 
 /** True if the account's owner has to wait for income. */

@@ -22,7 +22,16 @@ import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
-import { type Account, type Accounts, charge, costs, isInDebt, isPeerAccount, voteReserve } from "./accounts.ts";
+import {
+  type Account,
+  type Accounts,
+  charge,
+  costs,
+  isInDebt,
+  isPeerAccount,
+  isSuspect,
+  voteReserve,
+} from "./accounts.ts";
 import { type CommandPart, partsOf, roomOfRow } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { type Running, tasksPerLaneMax } from "./lanes.ts";
@@ -116,7 +125,7 @@ export function addFromClient(lane: CommandLane, arrival: Arrival): boolean {
 export function mustHold({ memory, held }: CommandLane, arrival: Arrival): boolean {
   const { connection, payer } = arrival;
   const line = lineOf(arrival);
-  if ((!isInDebt(payer) && mayTake(memory, line)) || held.has(connection)) return false;
+  if ((!isInDebt(payer) && !isSuspect(payer) && mayTake(memory, line)) || held.has(connection)) return false;
   held.set(connection, { payer, line });
   return true;
 }
@@ -152,9 +161,10 @@ function add(lane: CommandLane, part: CommandPart, { connection, payer }: Arriva
 /** Removes and returns the held connections whose owners have much less waiting, and no debt. */
 export function removeReadable({ held, memory }: CommandLane): readonly number[] {
   if (held.size === 0) return [];
-  const readable = [...held].filter(
-    ([, { payer, line }]) => !isInDebt(payer) && 2 * (memory.taken.get(line) ?? 0) < memory.free,
-  );
+  const readable = [...held].filter(([, { payer, line }]) => {
+    const taken = memory.taken.get(line) ?? 0;
+    return !isInDebt(payer) && 2 * taken < memory.free && (taken === 0 || !isSuspect(payer));
+  });
   for (const [connection] of readable) held.delete(connection);
   return readable.map(([connection]) => connection);
 }
@@ -196,14 +206,16 @@ export function removeCommandBatch(lane: CommandLane, accounts: Accounts): reado
   const batch: Queued[] = [];
   const without: Line<Queued>[] = [];
   let checks = 0;
+  let ofSuspects = 0;
   for (let next = nextItem(lane.waiting); next !== undefined; next = nextItem(lane.waiting)) {
-    if (!mayGo(lane, next)) {
+    if (!mayGo(lane, next) || (ofSuspects >= turnChecks && isSuspect(next.payer))) {
       without.push(parkLine(lane.waiting));
       continue;
     }
     const cost = next.admitted.checks.length + rowCount(next.admitted.commands);
     if (batch.length > 0 && checks + cost > checksPerTaskMax) break;
     checks += cost;
+    if (isSuspect(next.payer)) ofSuspects += cost;
     removeItem(lane.waiting, Math.max(1, cost));
     count(lane, next, -1);
     charge(accounts, next.payer, cost * costs.command + next.admitted.frame.length * costs.byteVerified);

@@ -27,6 +27,17 @@ export function isOfOneClient({ commands }: Admitted): boolean {
   return true;
 }
 
+/** The number of commands in a client's message whose request id occurs earlier in it. */
+export function copiesIn({ commands }: Admitted): number {
+  const length = rowCount(commands);
+  const requestAt = (row: number): number => numberAt(commands, row, column.request);
+  for (let row = 1; row < length; row++) {
+    if (requestAt(row) <= requestAt(row - 1))
+      return length - new Set(Array.from({ length }, (_, at) => requestAt(at))).size;
+  }
+  return 0;
+}
+
 /** Returns the parts in order. If there are several, the message's own signature must have been checked. */
 export function partsOf(admitted: Admitted, workOf: ExpectedWork): readonly CommandPart[] {
   const { commands } = admitted;

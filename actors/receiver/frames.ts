@@ -5,11 +5,20 @@
 
 import type { ClientId } from "../../wire/types.ts";
 import { tally } from "../mailbox.ts";
-import { type Account, accountOf, charge, clientAccountId, costs, strangersId } from "./accounts.ts";
+import {
+  type Account,
+  accountOf,
+  charge,
+  chargeWaste,
+  clientAccountId,
+  costs,
+  deliveryCost,
+  strangersId,
+} from "./accounts.ts";
 import { type Admitted, type Entrance, harmless } from "./admission.ts";
 import { isSenderValid } from "./check-here.ts";
 import { addFromClient, addRelayed, dropCommandsFrom, mustHold } from "./command-lane.ts";
-import { isOfOneClient } from "./command-parts.ts";
+import { copiesIn, isOfOneClient } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { inspectDropped, passGate, unpaidRelay } from "./gate.ts";
 import { enter, mayEnter, regulatePeer } from "./peer-entrance.ts";
@@ -57,6 +66,8 @@ function dropFromPeer(state: State, connection: number, payer: Account, frame: U
 function receiveFromClient(state: State, admitted: Admitted, connection: number): void {
   const payer = state.clients.known.get(connection)?.account ?? identifyClient(state, admitted, connection);
   if (payer === undefined) return;
+  const copies = copiesIn(admitted);
+  if (copies > 0) chargeWaste(state.accounts, payer, copies * deliveryCost);
   const arrival = { admitted, connection, payer };
   if (!addFromClient(state.lanes.commands, arrival)) tally(state.counters, "client frames dropped");
   if (!mustHold(state.lanes.commands, arrival)) return;

@@ -8,6 +8,7 @@ import { type Accounts, charge, costs, pay } from "./accounts.ts";
 import type { CheckItem } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
 import { isLate, isSpare, type KnownVotes } from "./needless-votes.ts";
+import { addNoise, fadeNoise, isNoisy, payNoise } from "./noisy-peers.ts";
 import { addToLane, type PeerArrival, type PeerLane } from "./peer-lane.ts";
 import { leave, type Peer, type Peers } from "./peers.ts";
 import { hasRation, isRepeat, startInterval } from "./repeats.ts";
@@ -54,7 +55,13 @@ export function mayEnter(entrance: PeerEntrance, arrival: PeerArrival): boolean 
     tally(counters, "messages put off");
     askForTime(entrance);
   } else return true;
+  countNoise(entrance, peer, 0);
   return false;
+}
+
+/** The leader is always read: if it slows its followers down, they replace it. */
+function countNoise({ peers, votes }: PeerEntrance, peer: Peer, ofSignatures: number): void {
+  if (peer.node !== votes.leader) addNoise(peers, peer, costs.frame + ofSignatures);
 }
 
 /** Puts a vote or entries into their lane, unless the vote is spare. */
@@ -64,6 +71,7 @@ export function enter(entrance: PeerEntrance, arrival: PeerArrival): void {
   if (lane === "commands") throw new Error("assert: commands have a lane of their own");
   const ofSignatures = checks.length * costs.signature + rowCount(commands) * costs.command;
   charge(entrance.accounts, peer.account, ofSignatures + frame.length * costs.byteVerified);
+  if (lane === "votes") countNoise(entrance, peer, ofSignatures);
   if (!isSpare(entrance.votes, admitted)) addToLane(entrance.lanes[lane], arrival);
   else if (entrance.spare.length >= spareMax) tally(entrance.counters, "spare votes dropped");
   else {
@@ -76,6 +84,7 @@ export function enter(entrance: PeerEntrance, arrival: PeerArrival): void {
 export function onInterval(entrance: PeerEntrance, passedMs: number): void {
   const { counters, lanes, peers, votes } = entrance;
   entrance.isTimed = false;
+  fadeNoise(peers, passedMs);
   const { spare } = entrance;
   entrance.spare = [];
   for (const arrival of spare) {
@@ -96,13 +105,16 @@ export function onInterval(entrance: PeerEntrance, passedMs: number): void {
  * all votes of the certificate.
  */
 export function onCertified({ peers, votes }: PeerEntrance): void {
-  for (const { account, node } of peers.all.values()) {
-    const delivered = node === votes.leader ? votes.othersNeeded + 1 : 0;
-    pay(account, (2 + delivered) * (costs.frame + costs.signature));
+  peers.uncertifiedMs = 0;
+  for (const peer of peers.all.values()) {
+    const delivered = peer.node === votes.leader ? votes.othersNeeded + 1 : 0;
+    const amount = (2 + delivered) * (costs.frame + costs.signature);
+    pay(peer.account, amount);
+    payNoise(peer, amount);
   }
 }
 
-/** Stops reading peers that are in debt or have too much waiting, and resumes the others. */
+/** Stops reading peers that are in debt, are noisy or have too much waiting, and resumes the others. */
 export function regulate(entrance: PeerEntrance): void {
   for (const peer of entrance.peers.all.values()) regulatePeer(entrance, peer);
 }
@@ -110,7 +122,8 @@ export function regulate(entrance: PeerEntrance): void {
 export function regulatePeer(entrance: PeerEntrance, peer: Peer): void {
   closeOldest(entrance, peer);
   const most = peer.held ? waitingLow : waitingMax;
-  const held = peer.account.left < 0 || peer.waitingFrames > most.frames || peer.waitingBytes > most.bytes;
+  const held =
+    peer.account.left < 0 || isNoisy(peer) || peer.waitingFrames > most.frames || peer.waitingBytes > most.bytes;
   if (held) askForTime(entrance);
   if (held === peer.held) return;
   peer.held = held;

@@ -25,6 +25,8 @@ export type Peer = {
   waitingBytes: number;
   /** Its connections are not read. */
   held: boolean;
+  /** The cost of its votes and dropped messages that neither certificates nor time have paid for. */
+  noise: number;
   /** As in its last greeting. */
   throughLeaderFrom: number;
 };
@@ -45,6 +47,8 @@ export type Peers = {
   readonly greetings: Map<NodeId, number>;
   /** A connection was identified or has ended since consensus last heard who reaches this node. */
   isReachChanged: boolean;
+  /** The time since the last certificate. */
+  uncertifiedMs: number;
 };
 
 export function createPeers(self: NodeId, others: number, accounts: Accounts): Peers {
@@ -58,6 +62,7 @@ export function createPeers(self: NodeId, others: number, accounts: Accounts): P
     hintsChanged: new Set(),
     greetings: new Map(),
     isReachChanged: false,
+    uncertifiedMs: Number.POSITIVE_INFINITY,
   };
 }
 
@@ -108,6 +113,7 @@ function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
     waitingFrames: 0,
     waitingBytes: 0,
     held: false,
+    noise: 0,
     throughLeaderFrom: 0,
   };
 }

@@ -11,7 +11,7 @@ import type { RawClient } from "./raw-client.ts";
 export const noiseEveryMs = 20;
 export const noiseBatchCount = 200;
 const wrongEvery = 8;
-/** With so many accounts, `ObserveAccounts` has a result of some 60 KB. */
+/** With so many accounts, `ObserveAccounts` fills its list, and has a result of some 10 KB. */
 const listedAccounts = 1500;
 
 export const smallCommand: Uint8Array = Buffer.from("ObserveAccount a");

@@ -316,3 +316,28 @@ test("repeats that are on their way when a client is stopped get no further larg
   for (let mail = 0; mail < 100; mail++) receive(state, { kind: "repeat", requests });
   t.true(state.counters["repeats dropped"] > 450);
 });
+
+test("first repeats of requests far below the window are no waste", (t) => {
+  const { state } = applierAt();
+  const segments = Array.from({ length: 20 }, (_, at) => numbered(at + 1, [1 + 100_000 * at]));
+  receive(state, { kind: "apply", segments });
+  const requests = segments.toReversed().map((segment) => ({ ...repeated(segment), payer: clientAccountId(7, true) }));
+  t.is(receive(state, { kind: "repeat", requests })[0].mail.charges[0][2], 0);
+});
+
+test("all clients share one budget for large results, and a dropped first repeat is answered later without waste", (t) => {
+  const { state } = applierAt();
+  let now = 0;
+  state.io.now = () => now;
+  const segments = Array.from({ length: 60 }, (_, at) => numbered(at + 1, [at + 1], new Uint8Array(64_000)));
+  receive(state, { kind: "apply", segments });
+  const wasteOf = (segment) => {
+    const requests = [{ ...repeated(segment), payer: clientAccountId(segment.first % 4, true) }];
+    return receive(state, { kind: "repeat", requests })[0].mail.charges[0][2];
+  };
+  t.true(segments.every((segment) => wasteOf(segment) === 0));
+  t.is(state.counters["repeats dropped"], 21);
+  now = 2000;
+  t.true(segments.slice(-21).every((segment) => wasteOf(segment) === 0));
+  t.is(state.counters["repeats dropped"], 21);
+});

@@ -1,6 +1,7 @@
 /** The cost of one peer's valid but useless messages: signatures checked, mail passed on, and connections not read. */
 import test from "ava";
 import { balanceMax, deliveryCost } from "../../actors/receiver/accounts.ts";
+import { needsAllMs } from "../../actors/receiver/noisy-peers.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { Body, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
@@ -72,6 +73,25 @@ test("a peer that floods new votes is paused once its share is used up, while ot
   t.is(bench.posts.length, sent + 1);
   pass(bench, 10);
   t.deepEqual(bench.holds, [`${liarsConnection} held`, `${liarsConnection} released`]);
+});
+
+test("a follower that floods votes is paused at once, unless it leads, is needed, or more than f do so", (t) => {
+  const votes = [1, 2, 3].map((node) => Array.from({ length: 1300 }, (_, at) => voteAt(100 + at, node)));
+  const flood = (nodes, isCertifying = true) => {
+    const bench = receiverBench();
+    bench.mail({ kind: "term", term: 1, leader: 1 });
+    if (isCertifying) bench.mail({ kind: "certified", of: "commit", term: 1, index: 1 });
+    for (const node of nodes) for (const frame of votes[node - 1]) bench.frame("peer", frame);
+    pass(bench, 1);
+    return bench;
+  };
+  const noisy = flood([3]);
+  pass(noisy, needsAllMs / 20 - 2);
+  t.deepEqual(noisy.holds, ["103 held"]);
+  pass(noisy, 1);
+  t.deepEqual(noisy.holds, ["103 held", "103 released"]);
+  t.deepEqual(flood([3, 2]).holds, ["103 held", "103 released"]);
+  t.deepEqual([flood([1]).holds, flood([3], false).holds], [[], []]);
 });
 
 test("an idle leader's heartbeats use up none of its share", (t) => {

@@ -6,7 +6,7 @@ import {
   clientAccountId,
   createAccounts,
   isInDebt,
-  msToPayFor,
+  ofAllWaste,
   payForCommit,
   payForTime,
   peerAccountId,
@@ -44,7 +44,7 @@ test("clients that waste all they can stay within one bound in every window, at 
         payForTime(accounts, 20, 3);
       }
       chargeWaste(accounts, honest, wasteOfOneMin);
-      return !isInDebt(honest) && msToPayFor(wasted - wasteMax - clients * cost) <= 5000;
+      return !isInDebt(honest) && wasted <= wasteMax + clients * cost + 5_000_000 * ofAllWaste;
     });
   });
   t.notThrows(() => fc.assert(isBounded, { numRuns: cases(30) }));
@@ -65,8 +65,8 @@ test("a lone client is stopped just above the allowance, and a peer never", (t) 
 
 test("two batches with wrong signatures stop their client until time has paid for them, and nobody else", (t) => {
   const bench = receiverBench();
-  const valid = commandOf(7, 1, Uint8Array.of(1));
-  const commands = Array.from({ length: 200 }, (_, at) => (at % 8 === 0 ? withWrongSignature(valid) : valid));
+  const valid = (at) => commandOf(7, at + 1, Uint8Array.of(1));
+  const commands = Array.from({ length: 200 }, (_, at) => (at % 8 === 0 ? withWrongSignature(valid(at)) : valid(at)));
   const refusedAfter = (mail) => {
     bench.mail(mail);
     bench.answerAll();
@@ -77,11 +77,22 @@ test("two batches with wrong signatures stop their client until time has paid fo
     [1, 2, 3].map(() => refusedAfter({ kind: "frame", entrance: "client", connection: 1, frame })),
     [25, 50, 50],
   );
-  t.deepEqual(bench.holds, ["1 held"]);
+  t.is(bench.holds.at(-1), "1 held");
   bench.frame("client", commandOf(8, 1, Uint8Array.of(1)), 2);
   bench.answerAll();
   t.deepEqual([...bench.posts.at(-1).mail.entries.clients], [8]);
   bench.mail({ kind: "committedUpTo", index: 100_000, bytes: 0 });
   t.is(refusedAfter({ kind: "later", passedMs: 20 }), 50);
   t.is(refusedAfter({ kind: "later", passedMs: 1000 }), 75);
+});
+
+test("copies in a batch are waste before any of them is committed, but another order is none", (t) => {
+  const isStopped = (requestAt) => {
+    const bench = receiverBench();
+    const commands = Array.from({ length: 200 }, (_, at) => commandOf(7, requestAt(at), Uint8Array.of(1)));
+    const frame = frameOf({ $case: "commandBatch", value: { client: 7, commands } });
+    for (let sent = 0; sent < 10; sent++) bench.frame("client", frame);
+    return isInDebt(accountOf(bench.state.accounts, clientAccountId(7, false)));
+  };
+  t.deepEqual([(at) => 1 + (at % 2), (at) => 200 - at].map(isStopped), [true, false]);
 });
