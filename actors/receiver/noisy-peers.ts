@@ -17,6 +17,11 @@ export function isNoisy({ noise }: Peer): boolean {
   return noise > wasteMax;
 }
 
+/** An answer with entries costs a thousand times its request. A node that catches up makes little noise, and asks again. */
+export function mayAskForEntries({ noise }: Peer): boolean {
+  return noise <= wasteMax / 4;
+}
+
 export function addNoise(peers: Peers, peer: Peer, cost: number): void {
   if (peers.uncertifiedMs >= needsAllMs) return;
   const wasNoisy = isNoisy(peer);

@@ -8,7 +8,7 @@ import { type Accounts, charge, costs, pay } from "./accounts.ts";
 import type { CheckItem } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
 import { isLate, isSpare, type KnownVotes } from "./needless-votes.ts";
-import { addNoise, fadeNoise, isNoisy, payNoise } from "./noisy-peers.ts";
+import { addNoise, fadeNoise, isNoisy, mayAskForEntries, payNoise } from "./noisy-peers.ts";
 import { addToLane, type PeerArrival, type PeerLane } from "./peer-lane.ts";
 import { leave, type Peer, type Peers } from "./peers.ts";
 import { hasRation, isRepeat, startInterval } from "./repeats.ts";
@@ -49,8 +49,10 @@ export function mayEnter(entrance: PeerEntrance, arrival: PeerArrival): boolean 
   const { opened } = admitted;
   // A greeting was handled when the peer was identified.
   if (opened === undefined || greetedBy(opened.body) !== undefined) return false;
+  const asksForEntries = opened.body.$case === "syncRequest" || opened.body.$case === "nack";
   if (isLate(votes, admitted)) tally(counters, "late messages");
   else if (isRepeat(peer.repeats, opened.signature)) tally(counters, "repeated messages");
+  else if (asksForEntries && !mayAskForEntries(peer)) tally(counters, "requests of noisy peers");
   else if (!hasRation(peer.repeats, arrival)) {
     tally(counters, "messages put off");
     askForTime(entrance);

@@ -82,6 +82,7 @@ test("a follower that floods votes is paused at once, unless it leads, is needed
     bench.mail({ kind: "term", term: 1, leader: 1 });
     if (isCertifying) bench.mail({ kind: "certified", of: "commit", term: 1, index: 1 });
     for (const node of nodes) for (const frame of votes[node - 1]) bench.frame("peer", frame);
+    bench.answerAll();
     pass(bench, 1);
     return bench;
   };
@@ -91,6 +92,14 @@ test("a follower that floods votes is paused at once, unless it leads, is needed
   pass(noisy, 1);
   t.deepEqual(noisy.holds, ["103 held", "103 released"]);
   t.deepEqual(flood([3, 2]).holds, ["103 held", "103 released"]);
+  const isServed = () => {
+    noisy.frame("peer", frameOf({ $case: "syncRequest", value: { node: liar, fromIndex: 1 } }));
+    noisy.answerAll();
+    return noisy.posts.at(-1).mail.kind === "syncRequest";
+  };
+  t.false(isServed());
+  pass(noisy, 200);
+  t.true(isServed(), "it gets entries again after four quiet seconds");
   t.deepEqual([flood([1]).holds, flood([3], false).holds], [[], []]);
 });
 
