@@ -16,6 +16,8 @@ export type Bundling = {
   readonly edit: (module: string, source: string) => string;
   /** Packages to bundle in addition to the usual ones. */
   readonly morePackages?: readonly string[];
+  /** esbuild's template for the names of shared files. */
+  readonly chunkNames?: string;
 };
 
 /** Every node loads these. The other packages are rarely loaded, are one file already, or have native code. */
@@ -51,6 +53,7 @@ export async function bundleModules(entries: readonly string[], bundling: Bundli
     outExtension: { ".js": ".mjs" },
     bundle: true,
     splitting: true,
+    chunkNames: bundling.chunkNames ?? "[name]-[hash]",
     format: "esm",
     platform: "node",
     // This translates `await using`, with which Node 24.4 leaves a client open, so that verbs never end.

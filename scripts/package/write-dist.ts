@@ -64,7 +64,8 @@ async function writeCode(): Promise<void> {
   const root = process.cwd();
   const entries = [...new Set(["cli/juno.ts", ...libraries, ...threadEntries(root), ...benchEntries()])];
   const edit = (module: string, source: string) => (module === "pools/wasm-bytes.ts" ? embeddedWasm() : source);
-  const metafile = await bundleModules(entries, { root, outdir: resolve(outdir), placeOf, edit });
+  // Short names, since imports repeat them some 15,000 times.
+  const metafile = await bundleModules(entries, { root, outdir: resolve(outdir), placeOf, edit, chunkNames: "[hash]" });
   for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith(".map"))) {
     const { version, sources, mappings } = JSON.parse(read(file));
     write(file, JSON.stringify({ version, sources, names: [], mappings: linesOnly(mappings) }));
