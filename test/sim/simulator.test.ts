@@ -4,6 +4,7 @@ import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
 import { manyElections } from "../mutants/catalogue/many-elections.ts";
 import { seedsFrom } from "../mutants/hunt.ts";
+import { calm } from "./options.ts";
 import { type Run, simulate } from "./simulation.ts";
 import { replayTape, seededTape } from "./tape.ts";
 
@@ -64,5 +65,8 @@ test("canary: a node that loses entries it acknowledged breaks an invariant", (t
 });
 
 test("canary: a disk that tears a transaction breaks an invariant", (t) => {
-  t.regex(firstBreak({ atomicity: "none" }, 45), /^invariant/);
+  // With drawn options, a crash rarely falls into a sync, and the search takes minutes.
+  const options = { ...calm, nodes: 4, commands: 60, faultMs: 3000, crashEveryMs: 60, downMs: 10, syncMs: 20 };
+  t.is(simulate({ options, seed: 9 }).failure, undefined);
+  t.regex(firstBreak({ atomicity: "none", options }, 9), /^invariant/);
 });
