@@ -139,13 +139,18 @@ export function expectAnswer(state: DialerState): void {
   const isWatched = state.active === undefined || state.trying !== undefined || state.timer !== undefined;
   if (checkMs === undefined || isWatched) return;
   state.heard = false;
-  const decide = (): void => {
+  // A busy thread writes the frame late, and reads the answer late. Neither is the peer's silence.
+  afterSockets(state, 0, () => afterSockets(state, checkMs, () => state.heard || connect(state)));
+}
+
+/** Sets the dialer's timer. Timers run first in a turn of the event loop, so `then` also waits for that turn's reads and writes. */
+function afterSockets(state: DialerState, ms: number, then: () => void): void {
+  const end = (): void => {
     if (state.timer !== timer) return;
     state.timer = undefined;
-    if (!state.heard && state.closing === undefined) connect(state);
+    if (state.closing === undefined) then();
   };
-  // After a long task, timers run before sockets are read. The answer may have been waiting there for seconds.
-  const timer = setTimeout(() => (state.heard ? decide() : setImmediate(decide)), checkMs);
+  const timer = setTimeout(() => setImmediate(end), ms);
   state.timer = timer;
 }
 
