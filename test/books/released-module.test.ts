@@ -5,9 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "ava";
-import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { chunkEntriesMax } from "../../gateway/limits.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { openLedger, postingCall } from "../../sdk/index.ts";
 import type { LogIndex } from "../../wire/types.ts";
@@ -107,10 +105,7 @@ test.serial("after the admins' upgrade, old postings stay, and a debt needs both
 
 test.serial("the first book of a name is also found in a volume", async (t) => {
   const { index: opened } = await client.send("ObserveAccounts");
-  const checkpoint = await eventually("a checkpoint of the gateway", async () => {
-    await client.sendAll(Array(100).fill("ObserveAccounts"));
-    return keptCheckpoints(at("gateway")).find((index) => index > opened + chunkEntriesMax);
-  });
+  const checkpoint = await running.checkpointPast(opened);
   await running.restart(() => {
     const results = openResults(at("gateway/results.sqlite"), accepted(readGenesisFile(at("genesis.json"))).clusterId);
     while (results.prune(checkpoint as LogIndex));

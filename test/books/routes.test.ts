@@ -3,9 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { standardSource } from "../../client/find-source.ts";
 import { connect } from "../../client/index.ts";
-import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { chunkEntriesMax } from "../../gateway/limits.ts";
 import { removeBooksFile } from "../../gateway/replica/books/books-file.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
@@ -13,12 +11,11 @@ import { type NewPosting, openLedger, postingCall } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { startBooks } from "./running-books.ts";
 
-const { at, client, url, restart, notes, pruneNode } = await startBooks();
+const { at, client, url, restart, notes, checkpointPast, pruneNode } = await startBooks();
 const books = () => openLedger(url()).books;
 const get = (path: string) => fetch(`${url()}/v1/books/${path}`);
 const json = async (path: string) => JSON.parse(await (await get(path)).text());
@@ -288,10 +285,7 @@ test.serial("a damaged file is never believed, and is computed again once", asyn
 
 test.serial("a gateway without the log's beginning refuses the periods that need it, and only those", async (t) => {
   await post("trade", [transfer("last old day", "1970-03-12", "1.00")]);
-  const checkpoint = await eventually("a checkpoint of the gateway", async () => {
-    await client.sendAll(Array.from({ length: 100 }, () => "ObserveAccounts"));
-    return keptCheckpoints(at("gateway")).find((index) => index > atLeast + chunkEntriesMax);
-  });
+  const checkpoint = await checkpointPast(atLeast);
   await pruneNode();
   await post("trade", [transfer("late", "1971-01-05", "3.00"), transfer("backdated", "1970-01-05", "4.00")]);
   await books().list({ atLeast });

@@ -3,6 +3,8 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { connect, type Ledger } from "../../client/index.ts";
+import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
+import { chunkEntriesMax } from "../../gateway/limits.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { openLedger } from "../../sdk/index.ts";
@@ -17,6 +19,8 @@ export type RunningBooks = {
   readonly notes: readonly string[];
   readonly url: () => string;
   readonly restart: (meanwhile: () => void) => Promise<void>;
+  /** Sends commands until the gateway has a checkpoint such that pruning up to it removes this entry. */
+  readonly checkpointPast: (index: number) => Promise<number>;
   /** Makes the node delete its first entries, so that it cannot fill a gap there. */
   readonly pruneNode: () => Promise<void>;
 };
@@ -50,6 +54,12 @@ export async function startBooks(
     client,
     notes,
     url: () => running.url,
+    checkpointPast: (index) =>
+      eventually("a checkpoint of the gateway", async () => {
+        await client.sendAll(Array(100).fill("ObserveAccounts"));
+        // Pruning removes whole chunks. Small ones are joined with the chunk that reaches the limit, which may be full itself.
+        return keptCheckpoints(at("gateway")).find((checkpoint) => checkpoint > index + 2 * chunkEntriesMax);
+      }),
     pruneNode: async () => {
       await cluster.end(0, "SIGTERM");
       cluster.start(0, { ...settings, JUNO_LOG_KEEP_ENTRIES: "1000" });
