@@ -43,12 +43,12 @@ import { ofMetric, type Row } from "./report/series.ts";
 export type PeersFlags = CommonFlags &
   WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };
 
-/** For `bench all`: `headlineSeconds` replaces `seconds` in the floods that the README shows. */
+/** For `bench all`: `headlineSeconds` replaces `seconds` in the loads that the README shows. */
 type PeersOptions = PeersFlags & { readonly headlineSeconds?: number };
 
-/** Each load lasts for `seconds` in each run, and in each warm-up. */
-const full = { runs: 3, warmUps: 1, rates: [500, 1000], seconds: floodSeconds };
-const quick = { runs: 2, warmUps: 0, rates: [100], seconds: 0.5 };
+/** In each run, a system gets a load for `leadInSeconds` unmeasured, and then for `seconds`. */
+const full = { runs: 3, leadInSeconds: 3, rates: [500, 1000], seconds: floodSeconds };
+const quick = { runs: 2, leadInSeconds: 0, rates: [100], seconds: 0.5 };
 type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[]; readonly headlineSeconds?: number };
 
 const members = 4;
@@ -138,7 +138,7 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
       driver: store.driver,
       bytes: keyLength + valueLength,
     });
-  // The other systems are compiled ahead of time, and need only the run that is not counted.
+  // The other systems are compiled ahead of time, and need only the lead-in of each load.
   for (const load of flags.quick ? [] : loads.filter((other, i) => i === 0 || other.juno !== undefined)) {
     const floods = [{ batched: false, open: load.open }];
     await warmUp(
@@ -147,17 +147,18 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
       session,
     );
   }
-  // The demo has code of its own, which a short uncounted run would leave cold.
+  // The demo has code of its own, which a lead-in would leave cold.
   for (const { name, driver } of flags.quick ? [] : loads.filter(({ perMessage }) => perMessage > 1))
     await warmUp(
       { ...juno, driver },
       { name, floods: [{ batched: true }], extent: { count: warmUpCommands } },
       session,
     );
-  const steady = sizes.rates.map((rate) => ({
+  const steady = sizes.rates.map((rate, place) => ({
     ...at(loads, 0),
     name: `${at(loads, 0).name}, ${steadyMark} ${rate}/s`,
     rate,
+    isHeadline: place === 0,
   }));
   const rows = await measureInTurn({ juno, etcd, postgres }, [...loads, ...steady], sizes, session);
   const settings = {
@@ -233,33 +234,26 @@ async function measureInTurn(
   sizes: Sizes,
   session: Session,
 ): Promise<Row[]> {
-  const { runs, warmUps } = sizes;
+  const { runs, leadInSeconds } = sizes;
   const withH2load = hasH2load();
   const rows = session.keptRows();
-  const bar = session.bar("runs", warmUps + runs);
-  for (let run = 1 - warmUps; run <= runs; run++) {
+  const measures = { Juno: measureJuno, etcd: measureEtcd, PostgreSQL: measurePostgres, [byH2load]: measureByH2load };
+  const bar = session.bar("runs", runs);
+  for (let run = 1; run <= runs; run++) {
     for (const load of session.random.shuffled(loads)) {
-      const { perMessage, rate } = load;
-      // Floods have warmed the systems up.
-      if (rate !== undefined && run < 1) continue;
-      const journal = run > 0 ? session.journal : createJournal();
-      const measures = {
-        Juno: (...args: Parameters<typeof measureEtcd>) => measureJuno(...args, journal),
-        etcd: measureEtcd,
-        PostgreSQL: measurePostgres,
-        [byH2load]: measureByH2load,
-      };
       const names: (keyof typeof measures)[] = ["Juno", "etcd"];
-      if (withH2load && run > 0 && perMessage === 1 && rate === undefined) names.push(byH2load);
+      if (withH2load && load.perMessage === 1 && load.rate === undefined) names.push(byH2load);
       if (systems.postgres !== undefined) names.push("PostgreSQL");
-      const isLong = load.isHeadline && rate === undefined && run > 0;
-      const seconds = (isLong ? sizes.headlineSeconds : undefined) ?? sizes.seconds;
+      const seconds = (load.isHeadline ? sizes.headlineSeconds : undefined) ?? sizes.seconds;
       const figures = new Map<string, readonly Figure[]>();
-      for (const name of session.random.shuffled(names))
-        figures.set(name, await measures[name](systems, load, seconds));
-      if (run > 0) rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
+      for (const name of session.random.shuffled(names)) {
+        // After a change of the load, V8 compiles other paths, in the nodes and in every system's client.
+        if (leadInSeconds > 0) await measures[name](systems, load, leadInSeconds, createJournal());
+        figures.set(name, await measures[name](systems, load, seconds, session.journal));
+      }
+      rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
     }
-    bar(warmUps + run);
+    bar(run);
   }
   const order: readonly Row["x"][] = loads.map(({ name }) => name);
   return rows.sort((a, b) => order.indexOf(a.x) - order.indexOf(b.x));

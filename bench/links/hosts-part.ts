@@ -68,12 +68,15 @@ export function turnsOf(
 ): Turns {
   const { runs, warmUp: count, warmUpSeconds: seconds } = sizes;
   const variant = { label: "", nodes, set: session.set, delay: network.delayMs };
+  const floods = outsideFloods(sizes);
+  // On a fast link, a fixed number of lone commands takes a fraction of a second, which is too short to measure.
+  if (sizes.seconds !== undefined) floods["one at a time"] = { batched: false, open: 1, seconds: sizes.seconds };
   const entrants = workloads.map((workload) => {
     const name = `${networkName(network)}, ${workload.name}`;
     const use = { workload, network: { hosts, mbit: network.mbit, address: bridgeAddress } };
     const record = (figures: Observed, sending: string, run: number) =>
       rows.push(...outsideRows(figures, workload, sending, run));
-    return floodEntrant({ name, variant, use, runs, floods: outsideFloods(sizes), record }, session);
+    return floodEntrant({ name, variant, use, runs, floods, record }, session);
   });
   return { entrants, runs, warmUp: (count ?? seconds) === undefined ? "steady" : { count, seconds } };
 }
