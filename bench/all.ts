@@ -1,20 +1,22 @@
 /** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 80 minutes on two cores. */
 
+import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
-import { type CoresFlags, coresBenchmark } from "./cores.ts";
+import { coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, publishedParts } from "./harness/flags.ts";
+import { packageRoot } from "./harness/installation.ts";
 import { floodSeconds } from "./harness/measure-flood.ts";
 import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
-import { latencyBenchmark } from "./latency.ts";
+import { latencyBenchmark, regionsBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
@@ -30,27 +32,6 @@ const runs = 3;
 
 /** `recovery` covers a leader that only stops. */
 const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
-
-/** The pool starts new processes for each slice, so measuring it as long as the nodes would take four minutes more. */
-const coresWithShortPool: Benchmark<CoresFlags> = {
-  ...coresBenchmark,
-  measure: async (flags, session) => {
-    const nodes = await coresBenchmark.measure({ ...flags, only: ["validator", "cluster"] }, session);
-    const poolSeconds = flags.quick ? 1 : seconds;
-    // An interrupted run keeps the settings of the nodes.
-    const pool = await coresBenchmark.measure(
-      { ...flags, only: ["pool"], seconds: poolSeconds },
-      { ...session, plan: () => undefined },
-    );
-    if (nodes === undefined || pool === undefined) return undefined;
-    return {
-      ...nodes,
-      settings: { ...nodes.settings, only: ["validator", "cluster", "pool"], poolSeconds },
-      rows: [...nodes.rows, ...pool.rows],
-      notes: [...new Set([...nodes.notes, ...pool.notes])],
-    };
-  },
-};
 
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
   const chosen: readonly PartName[] = only ?? [
@@ -102,13 +83,23 @@ function partsOf(
   const onFour = { ...common, nodes: 4 };
   // The demo warms a cluster up in a third of the time. `peers` and `cores` measure std/money.
   const demo = { ...common, workload: "demo" };
+  const inSpread = [
+    ...(common.set ?? []).filter((text) => !text.startsWith("threads.layout=")),
+    "threads.layout=spread",
+  ];
+  const continents = join(packageRoot, "examples", "regions", "continents.toml");
   return {
-    peers: part(peersBenchmark, common, { seconds: 2, headlineSeconds: floodSeconds, runs }),
+    peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
-    hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds: 2, runs }),
-    cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
+    hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
+    cores: part(
+      coresBenchmark,
+      { ...onFour, only: ["validator", "cluster"] },
+      { seconds: floodSeconds, runs, accounts: 10_000 },
+    ),
+    spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
     throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds: floodSeconds, runs }),
     latency: part(
       latencyBenchmark,
@@ -122,6 +113,7 @@ function partsOf(
     ),
     recovery: part(recoveryBenchmark, { ...onFour, rate: 500, fault: ["kill", "freeze"] }, { runs }),
     faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),
+    regions: part(regionsBenchmark, { ...demo, regions: continents, rates: [5, 500] }),
     history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),

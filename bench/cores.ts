@@ -53,6 +53,13 @@ export const coresBenchmark: Benchmark<CoresFlags> = {
   pictures,
 };
 
+/** `juno bench all` saves the run with `shortCoresFlags` under this name, next to its comparison of layouts. */
+export const spreadBenchmark: Benchmark<CoresFlags> = {
+  ...coresBenchmark,
+  name: "spread",
+  pictures: (file) => pictures(file).map((drawn) => ({ ...drawn, name: drawn.name.replace("cores", "spread") })),
+};
+
 async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const usable = usableProcessors();
   const processors = usable.ok ? usable.value : undefined;

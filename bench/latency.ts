@@ -75,6 +75,9 @@ export const latencyBenchmark: Benchmark<LatencyFlags> = {
   pictures: latencyPictures,
 };
 
+/** `juno bench all` saves its run with regions under this name. Its only picture is the one that every such run gets. */
+export const regionsBenchmark: Benchmark<LatencyFlags> = { ...latencyBenchmark, name: "regions", pictures: () => [] };
+
 /** One way into the cluster. `gatewayUs` is the gateway's processor time so far. */
 type Way = {
   readonly via: Via;

@@ -8,7 +8,7 @@ import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
 import { readRun, runFilesAt } from "./compare.ts";
-import { coresBenchmark } from "./cores.ts";
+import { coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
@@ -19,7 +19,7 @@ import { at, workloadTitle } from "./harness/workloads.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
-import { latencyBenchmark } from "./latency.ts";
+import { latencyBenchmark, regionsBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
@@ -60,7 +60,9 @@ const reports: readonly Report[] = [
   microBenchmark,
   peersBenchmark,
   recoveryBenchmark,
+  regionsBenchmark,
   scalingBenchmark,
+  spreadBenchmark,
   throughputBenchmark,
   checkBenchmark,
 ];

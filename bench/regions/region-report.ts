@@ -79,7 +79,8 @@ export function regionPictures(file: RunFile): Picture[] {
     question: "How close is latency to what the distances allow?",
     load: `${rate}${loadTitle(file.settings)}. Pale bars are the least that the round trips allow`,
   };
-  return [picture(`${file.benchmark}-regions`, file.setup, heading, panels, panels.length > 3 ? 2 : 1)];
+  const name = file.benchmark === "regions" ? "regions" : `${file.benchmark}-regions`;
+  return [picture(name, file.setup, heading, panels, panels.length > 3 ? 2 : 1)];
 }
 
 function barsOf({ region, p50, least }: Line): Point[] {

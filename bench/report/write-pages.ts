@@ -92,7 +92,7 @@ export function writePages(folder: string): string[] {
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
   const file = readRun(run, folder);
   if (file === undefined) {
-    const verb = run === "faults" ? "flood --fault" : run;
+    const verb = ["faults", "spread", "regions"].includes(run) ? `all --only ${run}` : run;
     if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
