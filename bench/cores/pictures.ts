@@ -188,6 +188,16 @@ function ticksBetween(min: number, max: number): number[] {
 }
 
 function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Panel {
+  // A lone layout's estimate has no other to compare with, and its bar would dwarf the measured ones.
+  const [only, ...others] = ceilings;
+  if (only !== undefined && others.length === 0 && rates.every(({ series }) => series === only.series)) {
+    const title = `Estimated ceiling with enough cores and an instant disk: ${rateText(Number(only.median.toPrecision(2)))}`;
+    return barsPanel(
+      title,
+      "commands/s",
+      rates.map((rate) => barOf(rate, countText(rate))),
+    );
+  }
   const bars = [...Map.groupBy(rates, ({ series }) => series)].flatMap(([series, measured]) => [
     ...measured.map((rate) => barOf(rate, countText(rate))),
     ...ceilings

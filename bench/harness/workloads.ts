@@ -149,11 +149,12 @@ export function workloadTitle({ workload = "demo", keys = 1, accounts }: Setting
 /** The workload, and the choices that all series of a run share. */
 export function loadTitle(settings: Settings): string {
   const single = ["generators", "down", "payload", "open", "batch", "delay"].filter(
-    (name) => typeof settings[name] === "number",
+    (name) => typeof settings[name] === "number" && !(name === "open" && settings.open === settings.inFlight),
   );
   const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
-  const inFlight =
-    settings.inFlight === undefined ? [] : [`up to ${settings.inFlight.toLocaleString("en")} commands in flight`];
+  const commands =
+    settings.inFlight === 1 ? "one command" : `up to ${settings.inFlight?.toLocaleString("en")} commands`;
+  const inFlight = settings.inFlight === undefined ? [] : [`${commands} in flight`];
   const { nodes } = settings;
   const target = typeof nodes === "number" ? `, on ${nodes} ${nodes === 1 ? "node" : "nodes"}` : "";
   const regions = Array.isArray(settings.regions)

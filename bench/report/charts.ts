@@ -71,8 +71,8 @@ const colours = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9
 
 /** A panel that is alone in its picture is as wide as the caption. */
 export const singlePanel = { title: "", width: 640, height: 300 } as const;
-/** The width of two panels. */
-export const lineCharactersMax = 136;
+/** The width of two panels with their axes. The machine's line fits with a Xeon's long name. */
+export const lineCharactersMax = 142;
 
 type Heading = {
   readonly question: string;

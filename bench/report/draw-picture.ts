@@ -45,10 +45,21 @@ export async function drawPicture(folder: string, { name, spec }: Picture): Prom
 export async function renderSvg(spec: Picture["spec"]): Promise<string> {
   const view = new View(parse(compile(spec).spec), { renderer: "none" });
   try {
-    return await view.toSVG();
+    return compacted(await view.toSVG());
   } finally {
     view.finalize();
   }
+}
+
+/** The package ships the published pictures. Vega writes invisible shapes for each group, and coordinates with 15 decimals. */
+function compacted(svg: string): string {
+  return svg
+    .replaceAll(/<path class="(?:fore|back)ground" aria-hidden="true" d="(?:M0,0h0v0h0Z)?"[^>]*\/>/g, "")
+    .replaceAll(/<[a-z][^>]*>/g, (tag) =>
+      tag
+        .replaceAll(' pointer-events="none"', "")
+        .replaceAll(/ (?:d|transform|x2|y2)="[^"]*"/g, (geometry) => geometry.replaceAll(/(\.\d\d)\d+/g, "$1")),
+    );
 }
 
 export function renderPng(svg: string): Uint8Array {
