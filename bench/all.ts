@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 80 minutes on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 100 minutes on two cores. */
 
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
@@ -45,7 +45,7 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     only === undefined,
   );
   if (only === undefined && !flags.quick)
-    context.process.stderr.write("Estimated duration of all parts: about 80 minutes.\n");
+    context.process.stderr.write("Estimated duration of all parts: about 100 minutes.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   for (const name of chosen) {

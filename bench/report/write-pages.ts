@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { commitText, type Setup } from "../harness/setup.ts";
-import { at, workloadTitle } from "../harness/workloads.ts";
+import { at, runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
 import { originalThroughput } from "./original-juno.ts";
@@ -28,8 +28,9 @@ export const pages: readonly string[] = ["README.md", "docs/performance.md"].map
 export const publishedPictures: Readonly<Record<string, string>> = {
   peers: "How does Juno compare with systems that tolerate only crashes?",
   hosts: "How much do slow links cost?",
-  cores: "How much do more cores help?",
-  "cores-speed-up": "Speed-up of a node and the pool",
+  spread: "How much do more cores help one node?",
+  "spread-speed-up": "Speed-up of a node and the pool",
+  cores: "How much do more cores help each layout?",
   "cores-cluster": "Speed-up of a cluster",
   "cores-threads": "Which thread limits a node?",
   throughput: "How does throughput change with cluster size?",
@@ -41,6 +42,7 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   "flood-effects": "Throughput, latency and memory",
   recovery: "How long does a cluster pause when its leader fails?",
   faults: "How much of their rate do honest clients keep when a member is faulty?",
+  regions: "How close is latency to what the distances allow?",
   micro: "How fast does each engine check signatures?",
 };
 
@@ -59,10 +61,16 @@ type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
   cores: { validator: validatorRates },
-  hosts: { elections, rates: hostRates },
+  spread: { validator: validatorRates },
+  hosts: { elections, rates: (file) => hostRates(withoutLoneCommands(file)) },
   latency: { rates: latencyByRate },
   flood: {
-    loads: (file) => variantTable(file, "load", /^(throughput|batch size|latency p50|CPU of all|greatest memory)/),
+    loads: (file) =>
+      variantTable(
+        withoutLoneCommands(file),
+        "load",
+        /^(throughput|batch size|latency p50|CPU of all|greatest memory)/,
+      ),
   },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
   faults: { shares: (file) => variantTable(file, "fault", /^(share|time until the leader)/) },
@@ -86,7 +94,7 @@ export function writePages(folder: string): string[] {
 }
 
 /**
- * Blocks of a run file, joined by ` + `: `setup`, `conditions`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
+ * Blocks of a run file, joined by ` + `: `setup`, `origin`, `conditions`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
  * `ownBlocks`. A part of `juno bench all` that has no run file yet gives a line that says so.
  */
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
@@ -113,6 +121,7 @@ function readRun(run: string, folder: string): RunFile | undefined {
 function blockOf(file: RunFile, block: string, folder: string): string {
   if (block === "pictures") return pictures(file.benchmark, folder);
   if (block === "setup") return setup(file);
+  if (block === "origin") return origin(file.setup);
   if (block === "conditions") return conditions(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "remarks") return remarks(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "medians") return medians(file);
@@ -129,10 +138,10 @@ function setup(file: RunFile): string {
   return [origin(file.setup), ...notesOn(file)].join(" ");
 }
 
-/** Like `setup`, but names machine, commit and duration only if they differ from those of `named`, the run whose setup the page gives at its top. */
+/** Like `setup`, but names machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
 function remarks(file: RunFile, named: RunFile | undefined): string {
   const isSame = (["cpu", "cores", "commit", "dirty"] as const).every((key) => file.setup[key] === named?.setup[key]);
-  return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file, named)].join(" ");
+  return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file)].join(" ");
 }
 
 /** The facts that captions leave out: all of them for `named`, and for another run those that differ. */
@@ -169,19 +178,24 @@ function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
   return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, ${commitText({ commit, dirty })}.`;
 }
 
-function notesOn({ benchmark, settings, errors }: RunFile, named?: RunFile): string[] {
+function notesOn({ benchmark, settings, errors }: RunFile): string[] {
   const longer = settings.headlineSeconds
-    ? `, except that the floods in the README's table lasted ${settings.headlineSeconds} seconds`
+    ? `, or ${settings.headlineSeconds} for the three loads that the README shows`
     : "";
-  const hasOwnDuration = settings.seconds && !settings.commands && settings.seconds !== named?.settings.seconds;
+  const isTimed = settings.seconds && !settings.commands;
   return [
     // Captions name the load.
     ...(settings.workload === undefined || benchmark in publishedPictures
       ? []
       : [`The load was ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(hasOwnDuration ? [`Each measurement lasted ${settings.seconds} seconds${longer}.`] : []),
-    ...(settings.poolSeconds ? [`The pool was measured for ${settings.poolSeconds} seconds at a time.`] : []),
+    ...(isTimed ? [`Each measurement lasted ${settings.seconds} seconds${longer}.`] : []),
+    ...warningsOn({ settings, errors }),
+  ];
+}
+
+function warningsOn({ settings, errors }: Pick<RunFile, "settings" | "errors">): string[] {
+  return [
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];
@@ -195,13 +209,21 @@ function pictures(run: string, folder: string): string {
     .join("\n");
 }
 
+/** Three benchmarks send one command at a time. The page gives that load's rate once, in the comparison with other systems. */
+function withoutLoneCommands(file: RunFile): RunFile {
+  return {
+    ...file,
+    summary: file.summary.filter(({ series }) => series !== "open=1" && !series.endsWith("one at a time")),
+  };
+}
+
 function validatorRates({ summary }: RunFile): string {
   const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith("one validator"));
   return rates.length === 0 ? "" : metricTable(rates);
 }
 
 /** The README's rows: the standard load, the load that suits Juno best, and latency at the lowest steady rate. */
-function peerHeadline({ summary }: RunFile): string {
+function peerHeadline({ summary, settings, setup: machine, errors }: RunFile): string {
   const chosen = [
     { metric: "rate", load: /^std\/money, (\d+ clients)$/, title: "`std/money` transfers a second, $1" },
     { metric: "rate", load: /^demo, one client, (.+ in flight)$/, title: "demo transfers a second, one client, $1" },
@@ -216,7 +238,9 @@ function peerHeadline({ summary }: RunFile): string {
       ...cells.map((cell) => (cell ? shown(cell.median) : "-")),
     ];
   });
-  return markdownTable([["", ...systems.map(systemTitle)], ...lines.filter(([title]) => title !== "")]);
+  const table = markdownTable([["", ...systems.map(systemTitle)], ...lines.filter(([title]) => title !== "")]);
+  const runs = runsTitle({ ...settings, seconds: settings.headlineSeconds ?? settings.seconds ?? 0 });
+  return `${table}\n\n${[`These are medians of ${runs}.`, origin(machine), ...warningsOn({ settings, errors })].join(" ")}`;
 }
 
 function systemTitle(system: string): string {
@@ -309,7 +333,7 @@ function nextToOriginal({ summary }: RunFile): string {
 /** A line for each variant, and a column for each of these metrics. */
 function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): string {
   const figures = summary.filter(({ metric }) => metrics.test(metric));
-  const columns = [...Map.groupBy(figures, ({ metric, unit }) => `${metric} (${unit})`)];
+  const columns = [...Map.groupBy(figures, ({ metric, unit }) => (unit === "times" ? metric : `${metric} (${unit})`))];
   const lines = [...new Set(figures.map(({ series }) => series))].map((variant) => [
     variant.replace(/^open=(\d+)$/, "$1 in flight") || "default",
     ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),

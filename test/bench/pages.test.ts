@@ -38,8 +38,19 @@ test("the pages show every published picture and every part of bench all", (t) =
   );
   t.regex(
     readFileSync(pages[1] ?? "", "utf8"),
-    new RegExp(`<!-- figures: ${publishedParts[0]} setup \\+ conditions -->`),
+    new RegExp(`<!-- figures: ${publishedParts[0]} origin \\+ conditions -->`),
   );
+});
+
+test("the README's commands have the loads of its pictures, and sizes that they show", (t) => {
+  const readme = readFileSync(pages[0] ?? "", "utf8");
+  const commands = [...readme.matchAll(/^\S+ bench (?:flood|throughput|cores) (.*)/gm)].map(([, flags]) => flags);
+  const runs = [...readme.matchAll(/benchmarks\/(\w+)\.svg/g)].map(([, name]) => published(name));
+  t.is(commands.length, runs.length);
+  for (const [place, { benchmark, settings }] of runs.entries())
+    for (const [, flag, values] of commands[place].matchAll(/--(?!runs|seconds)(\w+) (\S+)/g))
+      for (const value of values.split(","))
+        t.true([settings[flag]].flat().map(String).includes(value), `${benchmark}: --${flag} ${value}`);
 });
 
 test("a quick run and a failed group are marked; a part without a run says so", (t) => {

@@ -5,6 +5,7 @@ import { gunzipSync } from "node:zlib";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
 import { pictures as coresPictures } from "../../bench/cores/pictures.ts";
+import { spreadBenchmark } from "../../bench/cores.ts";
 import { floodBenchmark } from "../../bench/flood.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { at } from "../../bench/harness/workloads.ts";
@@ -66,7 +67,12 @@ test("a cluster's speed-up is drawn apart from that of a node", (t) => {
 });
 
 test("the README's pictures are single panels with load, machine and limit, and warnings share a fourth line", (t) => {
-  for (const { name, pictures } of [throughputBenchmark, floodBenchmark, { name: "cores", pictures: coresPictures }]) {
+  for (const { name, pictures } of [
+    throughputBenchmark,
+    floodBenchmark,
+    spreadBenchmark,
+    { name: "cores", pictures: coresPictures },
+  ]) {
     const run = mustHave(readRun(join(publishedFolder, `${name}.json`)));
     const drawn = at(pictures(run), 0);
     t.is(Object(drawn.spec).concat.length, 1, name);
@@ -78,6 +84,21 @@ test("the README's pictures are single panels with load, machine and limit, and 
     t.regex(limit, /^Limited by /);
     t.regex(warning, /^Warning: Incomplete: a\. Incomplete: b\./);
   }
+});
+
+test("a lone layout has bars only for measured rates", async (t) => {
+  const drawn = at(spreadBenchmark.pictures(mustHave(readRun(join(publishedFolder, "spread.json")))), 0);
+  const svg = await renderSvg(drawn.spec);
+  t.is(svg.match(/aria-roledescription="bar"/g)?.length, 2);
+  t.regex(svg, />Estimated ceiling [^<]*: [\d,]+\/s</);
+});
+
+test("a picture's coordinates are rounded, and its texts are not", async (t) => {
+  const text = 'a d="1.23456" pointer-events="none"';
+  const drawn = at(throughputBenchmark.pictures(sampleRun("throughput")), 0);
+  const svg = await renderSvg({ ...drawn.spec, title: text });
+  t.true(svg.includes(`>${text}<`));
+  t.notRegex(svg, /translate\([^)]*\.\d{3}/);
 });
 
 test("an axis names the measured values without rounding them", async (t) => {
