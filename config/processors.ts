@@ -5,7 +5,7 @@ import { availableProcessors } from "./available-processors.ts";
 /** Each thread has its own code and heap: with this much for each processor, the threads of a flooded node fit. */
 const bytesPerProcessor = 128 * 1024 * 1024;
 
-/** Verifying takes less time than the busiest actor (docs/performance.md), so further threads would only take memory. */
+/** Verifying takes less than twice the busiest actor's time (docs/performance.md), so further threads would only take memory. */
 export const verifierThreadsMax = 4;
 
 /** Follows a container's limits of processor time and of memory. `bytesMax` is 0 without a limit. */

@@ -107,8 +107,12 @@ function doubtLines(lines: readonly Line[]): string[] {
     .sort((a, b) => Number(b.answered.x) - Number(a.answered.x));
   if (highest === undefined) return [];
   const { way, answered, doubts } = highest;
-  const named = `${way} at ${answered.x}/s${answered.runs > 1 ? ", worst run" : ""}: ${doubts}.`;
-  return others.length > 0 ? [named, `Other rates with late or unanswered commands: ${others.length}.`] : [named];
+  const named =
+    answered.runs > 1
+      ? `In the worst run at ${answered.x}/s (${way}), ${doubts}.`
+      : `${way} at ${answered.x}/s: ${doubts}.`;
+  const rates = others.length === 1 ? "One other rate" : `${others.length} other rates`;
+  return others.length > 0 ? [named, `${rates} had late or unanswered commands.`] : [named];
 }
 
 /** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */

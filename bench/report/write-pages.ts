@@ -322,7 +322,13 @@ function elections({ summary }: RunFile): string {
     .filter(({ max }) => max > 0)
     .map(({ x, min, max }) => `${min === max ? max : `${min} to ${max}`} at ${x}`);
   if (places.length > 0) return `Elections of each cluster, including its warm-up: ${places.join("; ")}.`;
-  return counts.length === 0 ? "" : "None of the floods in this table caused an election.";
+  if (counts.length === 0) return "";
+  const handOvers = ofMetric(summary, "planned hand-overs").filter(({ max }) => max > 0);
+  const planned =
+    handOvers.length === 0
+      ? ""
+      : ` The leader changed by planned hand-overs at ${handOvers.map(({ x }) => x).join("; ")}.`;
+  return `None of the floods in this table caused an election.${planned}`;
 }
 
 function nextToOriginal({ summary }: RunFile): string {
