@@ -40,7 +40,8 @@ async function runTier({ selection, files, flags }: RunArguments): Promise<boole
 
   // Several times what the longest file takes on two busy cores. Longer searches get more time.
   const isQuick = JUNO_TESTS === "quick" || JUNO_TESTS === "engine";
-  const fileMs = Math.min(cases(isQuick ? 6 : 15), 24 * 60) * 60_000;
+  const slowMinutes = JUNO_TESTS === "repeats" ? 45 : 15;
+  const fileMs = Math.min(cases(isQuick ? 6 : slowMinutes), 24 * 60) * 60_000;
   const deadlines = { fileMs, runMs: 6 * fileMs, graceMs: 15_000 };
   const { ok, flaws, times } = await watchRun([`--timeout=${deadlines.runMs}`, ...files], options, deadlines);
 
