@@ -72,7 +72,9 @@ function picturesOf(file: RunFile): Picture[] {
   const drawn: Picture[] = [];
   if (rates.length > 0) {
     const panel = isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings);
-    drawn.push(draw("cores", `How much do more ${varied} help one node?`, rates, [panel]));
+    const hasSeveralLayouts = new Set(rates.map(({ series }) => layoutTitles[series])).size > 1;
+    const subject = hasSeveralLayouts ? "each layout" : "one node";
+    drawn.push(draw("cores", `How much do more ${varied} help ${subject}?`, rates, [panel]));
   }
   if (speedUps.length > 0) {
     const panel = isBars ? speedUpBars(speedUps) : speedUpLines(speedUps, settings);

@@ -46,8 +46,9 @@ export function latencyPictures(file: RunFile): Picture[] {
       { question, load: `steady rates of ${loadTitle(settings)}`, warnings: doubtLines(shown) },
       panels,
     );
+  const offered = [...new Set(lines.map((line) => Number(line.answered.x)))];
   const ways: Panel = {
-    x: { title: "offered, commands/s", scale: "log" },
+    x: { title: "offered, commands/s", scale: "log", values: offered.sort((a, b) => a - b) },
     y,
     title: "Median latency, by library and gateway",
     marks: marksOf(

@@ -117,7 +117,7 @@ export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] 
   const cold = warmUps.filter(({ isWarm }) => !isWarm).map(({ name }) => name);
   if (cold.length > 0)
     warnings.push({
-      short: "Not warm.",
+      short: "The nodes were not warm.",
       long: `Not warm${where(cold)}: the warm-up ended before the cost of a command was steady.`,
     });
   const floods = Map.groupBy(
@@ -129,7 +129,7 @@ export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] 
   );
   if (drifting.length > 0)
     warnings.push({
-      short: "Still drifting.",
+      short: "The cost of a command drifted.",
       long: `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
     });
   const withoutGateway = observations.filter(

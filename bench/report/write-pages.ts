@@ -341,7 +341,7 @@ function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): s
   const figures = summary.filter(({ metric }) => metrics.test(metric));
   const columns = [...Map.groupBy(figures, ({ metric, unit }) => (unit === "times" ? metric : `${metric} (${unit})`))];
   const lines = [...new Set(figures.map(({ series }) => series))].map((variant) => [
-    variant.replace(/^open=(\d+)$/, "$1 in flight") || "default",
+    variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`) || "default",
     ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),
   ]);
   return markdownTable([[heading, ...columns.map(([title]) => title)], ...lines]);

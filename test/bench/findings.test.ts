@@ -71,7 +71,10 @@ test("limits and warnings have a short form of their own for cells and captions"
     { name: "a", resource: "inFlight", share: 0.3, short: "in flight", long: "the commands in flight" },
     { name: "b", resource: "thread", share: 0.97 },
   ]);
-  t.deepEqual(captionWarningsOf(run), ["Not warm.", "The ledgers were in memory, where syncs cost nothing."]);
+  t.deepEqual(captionWarningsOf(run), [
+    "The nodes were not warm.",
+    "The ledgers were in memory, where syncs cost nothing.",
+  ]);
 });
 
 test("a term counts once if the nodes disagree on how it ended", (t) => {
