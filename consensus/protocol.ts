@@ -34,8 +34,8 @@ export type SyncHeader = Omit<SyncResponse, "entries">;
  * have a quorum of distinct validators. Terms that must be equal in different parts of a message are.
  */
 export type Event =
-  /** The node's clock has ticked. `missed` ticks before it were skipped, because the process stood still. */
-  | { readonly kind: "tick"; readonly missed?: number }
+  /** The node's clock has ticked. */
+  | ({ readonly kind: "tick" } & TickDelay)
   /** Commands that clients sent, or that other nodes relayed. */
   | { readonly kind: "commands"; readonly entries: Entries }
   /** `frame` is the leader's signed envelope, kept as possible evidence. */
@@ -142,3 +142,11 @@ export type Effect =
   | { readonly kind: "note"; readonly level: "info" | "warn"; readonly text: string }
   /** More than f validators lie: stop the node and show why. */
   | { readonly kind: "halt"; readonly reason: string };
+
+/** How late a tick comes, in ticks. */
+export type TickDelay = {
+  /** The whole delay. Usually the thread was busy, or waited for a processor. */
+  readonly lag?: number;
+  /** The part in which the thread stood still. */
+  readonly missed?: number;
+};

@@ -74,6 +74,8 @@ export type Suspicion = {
   lateTicks: number;
   /** The ends of appended entries that are not overdue yet, and since when this node knows the oldest of their commands. */
   appended: { readonly end: LogIndex; readonly since: number }[];
+  /** The ticks that came late while the oldest command waited, and the lag of each. */
+  readonly lags: { readonly tick: number; readonly lag: number }[];
   /** Entries up to this index are overdue until they are applied. */
   overdueIndex: LogIndex;
   /** About the number of entries that were committed in the last election timeout. */
@@ -282,6 +284,7 @@ export function followerOf(leader: NodeId | undefined, lock: Point | undefined, 
     metTick: tick,
     lateTicks: 0,
     appended: [],
+    lags: [],
     overdueIndex: none,
     recentEntries: 0,
     shown: "",

@@ -38,7 +38,7 @@ import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
 import { timeRound } from "./pacing/round-time.ts";
-import type { Effect, Event } from "./protocol.ts";
+import type { Effect, Event, TickDelay } from "./protocol.ts";
 import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
 import { watchLeader } from "./suspicion.ts";
@@ -77,7 +77,7 @@ function react(state: State, event: Event): Effect[] {
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
-      return onTick(state, event.missed ?? 0);
+      return onTick(state, event);
     case "commands":
       return onCommands(state, event.entries);
     case "appendEntries":
@@ -120,7 +120,7 @@ function react(state: State, event: Event): Effect[] {
   }
 }
 
-function onTick(state: State, missed: number): Effect[] {
+function onTick(state: State, delay: TickDelay): Effect[] {
   state.tick++;
   fadeCarried(state);
   timeRound(state);
@@ -144,7 +144,7 @@ function onTick(state: State, missed: number): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   if (state.tick >= state.deadlineTick || isLeaderGone(state)) effects.push(...onTimerFired(state));
-  return [...effects, ...watchLeader(state, missed), ...joinOthers(state)];
+  return [...effects, ...watchLeader(state, delay), ...joinOthers(state)];
 }
 
 function onCommands(state: State, entries: Entries): Effect[] {

@@ -8,7 +8,7 @@ import { gather, type Row } from "../wire/entries.ts";
 import type { LogIndex } from "../wire/types.ts";
 import { appliedIndexOf, applierIsBehind } from "./pacing/backlog.ts";
 import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "./pacing/command-pool.ts";
-import type { Effect } from "./protocol.ts";
+import type { Effect, TickDelay } from "./protocol.ts";
 import { commitIndexOf, type State, type Suspicion } from "./state.ts";
 import { lastIndex, slice } from "./tail.ts";
 import { giveUpTerm, termOthersWant } from "./timeouts.ts";
@@ -24,16 +24,20 @@ const busyEntriesMin = 200;
 const busyPart = 1 / 12;
 /** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
 const overdueTimeouts = 4;
+/** The lag of ticks counts once a command has waited for this part of the shortest election timeout. */
+const longWaitPart = 1 / 2;
+/** Until a command is overdue, at most this much lag counts for each tick. More is a sign of overload, which a new leader would not end. */
+const lagPart = 1 / 20;
 /** A node that knows no leader after this part of the shortest election timeout assumes that one hides from it. */
 const hiddenPart = 1 / 2;
 
-/** Judges the leader for one tick, and for the `missed` ones before it: its commands may be what keeps this node busy. */
-export function watchLeader(state: State, missed: number): Effect[] {
+/** Judges the leader for one tick, and for its delay: the leader's commands may be what keeps this node busy. */
+export function watchLeader(state: State, delay: TickDelay): Effect[] {
   const { role, config, term, tick, enteredTick, origin } = state;
   if (role.kind === "leader") return [];
-  if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, missed);
+  if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, delay);
   if (term === origin.term || tick - enteredTick < hiddenPart * config.electionTimeoutTicksMin) return [];
-  return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, missed)];
+  return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, delay)];
 }
 
 /** Without a leader to relay them to, a witness shows a client's commands to all validators at once. */
@@ -43,25 +47,31 @@ function showUnrelayed(state: State, suspicion: Suspicion): Effect[] {
   return showLate(state, suspicion, runOf(state, oldest));
 }
 
-function judge(state: State, suspicion: Suspicion, missed: number): Effect[] {
+function judge(state: State, suspicion: Suspicion, delay: TickDelay): Effect[] {
   const { config, term } = state;
-  const passed = 1 + Math.min(missed, config.electionTimeoutTicksMin / 2);
   const timeout = config.electionTimeoutTicksMin;
-  const now = state.tick + passed - 1;
+  // One long pause of this node must not use up the allowance.
+  const missed = Math.min(delay.missed ?? 0, timeout / 2);
+  const lag = Math.min(delay.lag ?? missed, timeout / 2);
+  const now = state.tick + missed;
   const lateBefore = now - latePart * timeout;
   const overdueBefore = now - overdueTimeouts * timeout;
-  suspicion.recentEntries *= 1 - passed / timeout;
   const appliedIndex = appliedIndexOf(state.backlog, commitIndexOf(state));
   shortenAppended(suspicion, appliedIndex, overdueBefore);
   const oldest = oldestOfAll(state.pool);
   const since = Math.max(suspicion.metTick, Math.min(oldest?.since ?? now, knownSince(state, suspicion, appliedIndex)));
+  if (lag > 0) suspicion.lags.push({ tick: state.tick, lag });
+  shortenLags(suspicion, Math.max(since, overdueBefore));
+  const waitedTimeouts = suspicion.lags.reduce((ticks, late) => ticks + late.lag, state.tick - since) / timeout;
   // A leader may serve one follower well, so that the others lack its request. Of f+1 that ask, one is honest.
   const othersWait = state.faulty > 0 && termOthersWant(state) > term;
-  if (since >= lateBefore && !othersWait) {
-    suspicion.lateTicks = Math.max(0, suspicion.lateTicks - passed * forgivenPart);
+  const passed = 1 + Math.max(missed, Math.min(lag, timeout * countedLagMax(waitedTimeouts, othersWait)));
+  suspicion.recentEntries *= 1 - passed / timeout;
+  if (since >= lateBefore && waitedTimeouts < longWaitPart && !othersWait) {
+    suspicion.lateTicks = Math.max(0, suspicion.lateTicks - (1 + lag) * forgivenPart);
     return [];
   }
-  suspicion.lateTicks += passed * weightOf(state, suspicion, (now - since) / timeout, othersWait);
+  suspicion.lateTicks += passed * weightOf(state, suspicion, waitedTimeouts, othersWait);
   const mayShow = since < lateBefore && state.tick >= suspicion.showsFromTick;
   const effects = mayShow ? showLate(state, suspicion, lateCommands(state, suspicion, oldest, lateBefore)) : [];
   // Without any progress, the election timer decides: it grows until it outlasts the delays of the network.
@@ -71,6 +81,12 @@ function judge(state: State, suspicion: Suspicion, missed: number): Effect[] {
   const text = `commands wait long in term ${term}: asking for a hand-over to another leader`;
   if (state.askedTerm <= term) effects.push({ kind: "note", level: "info", text });
   return [...effects, ...giveUpTerm(state)];
+}
+
+/** The most of a tick's lag that counts against the leader, in election timeouts. */
+function countedLagMax(waitedTimeouts: number, othersWait: boolean): number {
+  if (othersWait || waitedTimeouts > overdueTimeouts) return Number.POSITIVE_INFINITY;
+  return waitedTimeouts >= longWaitPart ? lagPart : 0;
 }
 
 /** How much a tick counts towards the allowance. The weights above 1 keep a command's whole wait below ten election timeouts. */
@@ -87,6 +103,10 @@ function allowanceOf(state: State): number {
   const { electionTimeoutTicksMin, fairnessTimeoutTicks } = state.config;
   const ticks = allowanceTimeouts * electionTimeoutTicksMin * (state.isAfterHandOver ? 2 : 1);
   return Math.min(ticks, fairnessTimeoutTicks);
+}
+
+function shortenLags({ lags }: Suspicion, upToTick: number): void {
+  while (lags[0] !== undefined && lags[0].tick <= upToTick) lags.shift();
 }
 
 /** Forgets applied entries, and the exact age of overdue ones. */

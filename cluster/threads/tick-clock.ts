@@ -1,4 +1,5 @@
 /** The clock of consensus. It sleeps through ticks that would have no effect, and delivers them when it wakes. */
+import type { TickDelay } from "../../consensus/protocol.ts";
 import { createStandstill } from "./standstill.ts";
 
 type Parts = {
@@ -6,7 +7,7 @@ type Parts = {
   /** The number of coming ticks without an effect. */
   readonly idleTicks: () => number;
   /** Gets one tick, or all that the clock has slept through. */
-  readonly onTicks: (count: number, missed: number) => void;
+  readonly onTicks: (count: number, delay: TickDelay) => void;
 };
 
 export type TickClock = Parts & {
@@ -45,15 +46,17 @@ export function whileAwake<T>(clock: TickClock | undefined, handle: () => T): T 
 function wake(clock: TickClock, ticks: number): void {
   clock.isAsleep = false;
   clock.hasSlept ||= ticks > 0;
-  // Time beyond the planned sleep is lost, like the ticks that a busy thread misses.
+  // Time beyond the planned sleep is lost: no command has waited in it.
   clock.tickedAt = Math.max(clock.tickedAt + ticks * clock.tickMs, performance.now() - clock.tickMs);
-  if (ticks > 0) clock.onTicks(ticks, 0);
+  if (ticks > 0) clock.onTicks(ticks, {});
 }
 
 function tick(clock: TickClock): void {
-  wake(clock, clock.skippedTicks);
-  clock.tickedAt = performance.now();
-  clock.onTicks(1, clock.missed(clock.hasSlept));
+  if (clock.isAsleep) wake(clock, clock.skippedTicks);
+  const now = performance.now();
+  const lag = Math.max(0, (now - clock.tickedAt) / clock.tickMs - 1);
+  clock.tickedAt = now;
+  clock.onTicks(1, { lag, missed: clock.missed(clock.hasSlept) });
   clock.hasSlept = false;
   setTimer(clock);
 }

@@ -24,3 +24,23 @@ test("a thread that oversleeps gets only the idle ticks before its next event", 
   whileAwake(clock, () => t.deepEqual(counts, [3]));
   stopClock(clock);
 });
+
+const hindrances = {
+  stopped: (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+  busy: (ms) => {
+    for (const end = performance.now() + ms; performance.now() < end; );
+  },
+};
+
+for (const [name, hinder] of Object.entries(hindrances)) {
+  test.serial(`the tick of a ${name} thread reports its lag`, async (t) => {
+    const { promise, resolve } = Promise.withResolvers();
+    const began = performance.now();
+    const clock = startClock({ tickMs: 2, idleTicks: () => 0, onTicks: (count, { lag }) => resolve({ count, lag }) });
+    t.teardown(() => stopClock(clock));
+    hinder(31);
+    const { count, lag } = await promise;
+    t.is(count, 1);
+    t.true(lag >= 14 && 2 * (count + lag) <= performance.now() - began, `${lag}`);
+  });
+}

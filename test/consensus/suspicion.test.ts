@@ -128,6 +128,41 @@ test("the time in which the leader's commands stop this node's clock counts", (t
   t.deepEqual(verdicts, [false, false, false, false, true]);
 });
 
+test("a busy leader that leaves a command out is given up after the same time, however late the ticks come", (t) => {
+  for (const every of [1, 1.5, 3, 10, 25]) {
+    const state = follower();
+    step(state, { kind: "commands", entries: commands([1], 0, 8) });
+    let waited = 0;
+    do {
+      const fillers = Array.from({ length: 10 * every }, (_, row) => lastIndex(state.tail) + 1 + row);
+      step(state, append(state, 1, 1, fillers));
+      commit(state);
+      waited += every;
+    } while (waited < 1000 && !asks(step(state, { kind: "tick", lag: every - 1 })));
+    t.true(waited > 590 && waited <= 650, `${waited} ticks, of which one in ${every} came`);
+  }
+});
+
+test("the lag of ticks counts only for commands that wait for half an election timeout", (t) => {
+  const asksIfEachWaits = (count) => {
+    const state = follower();
+    const effects = [];
+    for (let request = 1; request < 200; request++) {
+      step(state, append(state, 1, 1, [request]));
+      for (let left = count; left > 0; left--) effects.push(...step(state, { kind: "tick", lag: 9 }));
+      commit(state);
+    }
+    return asks(effects);
+  };
+  t.deepEqual([4, 6].map(asksIfEachWaits), [false, true]);
+});
+
+test("one long pause of a follower does not make it give up the leader", (t) => {
+  const state = follower();
+  step(state, append(state, 1, 1, [1]));
+  t.false(asks([...step(state, { kind: "tick", lag: 100_000, missed: 100_000 }), ...ticks(state, 50)]));
+});
+
 test("a term that ends by silence, a closed connection or a lie is no hand-over", (t) => {
   const failures: ((state: State) => unknown)[] = [
     (state) => ticks(state, 100),

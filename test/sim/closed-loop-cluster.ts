@@ -49,6 +49,8 @@ export type ClosedLoopClusterOptions = {
   readonly votesThroughLeader?: boolean;
   /** All nodes share these, and pay for frames, signatures and syncs. Without them, only checking and applying commands takes time. */
   readonly processors?: { readonly count: number; readonly slowness: number };
+  /** Each tick of this node comes so much too late, as on a busy thread. */
+  readonly tickDelayMs?: (node: number) => number;
   /** Holds a node's frames back from its start, like `corrupt`. */
   readonly holds?: ReadonlyMap<number, Hold>;
   /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
@@ -221,7 +223,11 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
   const from = chooseVoting("auto", { nodes, processors: state.options.processors?.count ?? nodes });
   const { votesThroughLeader = from > 0 && nodes >= from } = state.options;
   return {
-    paceOf: ({ id }) => (threads[id] === undefined ? inOrder(schedule) : paceOn(threads[id])),
+    paceOf: ({ id }) => {
+      const pace = threads[id] === undefined ? inOrder(schedule) : paceOn(threads[id]);
+      const tickDelayMs = state.options.tickDelayMs?.(id) ?? 0;
+      return (way, delay, run) => pace(way, way === "clock" ? delay + tickDelayMs : delay, run);
+    },
     crypto,
     members,
     tickMs: 10,
@@ -231,6 +237,7 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     load: {
       commandsWaitingMax: 20_000,
       bounds: wireBounds,
+      now: schedule.now,
       check: checkMs,
       apply,
       onWork: ({ id }, work) => threads[id] && spend(threads[id], costsMs[work]),

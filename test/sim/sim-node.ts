@@ -105,6 +105,7 @@ export type Surroundings = {
 export type Load = {
   readonly commandsWaitingMax: number;
   readonly bounds: Bounds;
+  readonly now: () => number;
   /** Virtual milliseconds of the verifier's thread for a signature, and of the applier's for a command. */
   readonly check: number;
   readonly apply: (payload: Uint8Array) => number;
@@ -182,10 +183,13 @@ function replay(life: Life, after: number, commitIndex: LogIndex): void {
   if (isAlive(life)) deliver(life, "consensus", { kind: "replayed", segments });
 }
 
-function tick(life: Life): void {
-  const { tickMs, random } = life.around;
-  deliver(life, "consensus", { kind: "tick" });
-  later(life, "clock", tickMs * (0.9 + 0.2 * random.next()), () => tick(life));
+function tick(life: Life, dueAt?: number): void {
+  const { tickMs, random, load } = life.around;
+  const now = load?.now() ?? 0;
+  const lag = (now - (dueAt ?? now)) / tickMs;
+  deliver(life, "consensus", { kind: "tick", ...(lag > 0 && { lag }) });
+  const delay = tickMs * (0.9 + 0.2 * random.next());
+  later(life, "clock", delay, () => tick(life, now + delay));
 }
 
 export function deliverFrame(

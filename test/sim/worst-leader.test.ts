@@ -37,10 +37,20 @@ test("behind its own filler commands, a leader that censors stays for under 8 s,
   t.true(delaying.goneMs !== undefined && delaying.longestMs < 8000, JSON.stringify(delaying));
 });
 
+test("followers that miss 70 % of their ticks replace a busy leader that censors within 8 s", (t) => {
+  const verdict = play({ fillers: 400, tickDelayMs: 23, ...replaced["leaves out one client"] }, 10_000);
+  t.true((verdict.goneMs ?? never) < 8000 && verdict.longestMs < 8000, JSON.stringify(verdict));
+});
+
 for (const [name, strategy] of Object.entries(replaced)) {
   test(`a leader that ${name} is replaced`, (t) => {
     const { goneMs = never, longestMs } = play(strategy, 10_000);
     t.true(goneMs < 8000 && longestMs < 4000, `gone after ${goneMs} ms, longest wait ${longestMs} ms`);
+  });
+
+  test(`a leader that ${name} is replaced by followers that miss 70 % of their ticks`, (t) => {
+    const { goneMs = never, longestMs } = play({ ...strategy, tickDelayMs: 23 }, 12_000);
+    t.true(goneMs < 10_000 && longestMs < 10_000, `gone after ${goneMs} ms, longest wait ${longestMs} ms`);
   });
 }
 

@@ -50,6 +50,8 @@ const choices: Readonly<Record<string, readonly number[]>> = {
   firstRelaysMs: [0, 0, 0, 1900, 3900],
   /** 1 if the cluster votes through it. */
   votesThroughLeader: [0, 1],
+  /** It keeps its followers so busy that each of their ticks comes this much too late. */
+  tickDelayMs: [0, 0, 7, 23],
 };
 
 export type Strategy = Readonly<Record<string, number>>;
@@ -87,6 +89,7 @@ export function play(strategy: Strategy, forMs: number): Verdict {
   const cluster = createClosedLoopCluster(accomplice + 1, applyMs, {
     holds: new Map([[firstLeader, (passage) => (isHidden(strategy, passage) ? never : 0)]]),
     votesThroughLeader: strategy.votesThroughLeader === 1,
+    tickDelayMs: (node) => (node === firstLeader ? 0 : (strategy.tickDelayMs ?? 0)),
   });
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
   if (leader !== firstLeader) throw new Error(`node ${leader} has won the first election`);
