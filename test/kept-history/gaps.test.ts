@@ -92,6 +92,38 @@ test.serial(
   },
 );
 
+async function startAuditor(t, genesis, ...files) {
+  const auditor = spawn(process.execPath, [junoEntry, "gateway", "offline", ...files, "--genesis", genesis]);
+  t.teardown(() => void auditor.kill());
+  auditor.stderr.on("data", (text) => t.log(String(text)));
+  const exited = once(auditor, "exit");
+  const url = String(await Promise.race([once(auditor.stdout, "data"), exited])).trim();
+  return { auditor, exited, url };
+}
+
+test.serial("an auditor lists a backup whose last commands have no time, and is warned of them", async (t) => {
+  const site = await openSite(t, [{}]);
+  const early = await post(site, "2016-01-01");
+  await using client = await site.cluster.client();
+  const keepSending = async () => {
+    for (;;) await client.send("ObserveAccounts").then(() => sleep(10));
+  };
+  for (let left = 10; left > 0; left--) await client.send("ObserveAccounts");
+  // Closing the client ends it.
+  keepSending().catch(() => undefined);
+  const { url, entries } = await eventually("a backup that does not end with a report", async () => {
+    const { url } = await startAuditor(t, site.cluster.layout.genesis, await backUp(site));
+    const { entries } = await settled(`${url}/v1/entries?from=-1&reports=0`);
+    return entries[0].time === undefined ? { url, entries } : undefined;
+  });
+  const { stdout, stderr } = await juno(0, "entries", "--gateway", url, "--output", "json");
+  const listed = JSON.parse(stdout);
+  t.is(listed.at(-1).index, entries[0].index);
+  t.truthy(listed.find(({ index }) => index === early.index).time);
+  t.regex(stderr, /^warning: the entries after \d+ have no time/);
+  t.regex((await juno(1, "entries", "--gateway", url, "--since", "2016-01-01")).stderr, /select by index/);
+});
+
 test.serial("archives and backups fill a running gateway's gap, and serve an auditor without any node", async (t) => {
   const site = await openSite(t, [pruning]);
   const early = await post(site, "2016-01-01");
@@ -115,11 +147,7 @@ test.serial("archives and backups fill a running gateway's gap, and serve an aud
   await stopGateway(site);
   await site.cluster.end(0, "SIGTERM");
   const { genesis } = site.cluster.layout;
-  const auditor = spawn(process.execPath, [junoEntry, "gateway", "offline", ...archives, backup, "--genesis", genesis]);
-  t.teardown(() => void auditor.kill());
-  auditor.stderr.on("data", (text) => t.log(String(text)));
-  const exited = once(auditor, "exit");
-  const url = String(await Promise.race([once(auditor.stdout, "data"), exited])).trim();
+  const { auditor, exited, url } = await startAuditor(t, genesis, ...archives, backup);
   t.true(await hasAll(site, url));
   t.regex((await juno(0, "books", "statement", "trade", "Bank", "--gateway", url)).stdout, /r0.*r1.*r2/s);
   const receipt = JSON.parse((await juno(0, "receipt", String(site.postings[2]?.index), "--gateway", url)).stdout);

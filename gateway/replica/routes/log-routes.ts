@@ -25,7 +25,7 @@ import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "./event-str
 /** `origin` is the last index that a recovered cluster took over. */
 type Parts = {
   readonly origin?: number | undefined;
-  readonly replica: Freshness;
+  readonly replica: Freshness & { readonly isOffline?: boolean };
   readonly entries: EntryWriter;
   readonly contracts: Contracts;
   /** For the names of members in a key. */
@@ -216,15 +216,23 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   const filter = filterOf(parts, call);
   if ("status" in filter) return filter;
   const { results } = replica;
-  const read = async (): Promise<Page & { readonly timedUpTo: number }> => ({
+  const read = async (chosen: Filter = filter): Promise<Page & { readonly timedUpTo: number }> => ({
     timedUpTo: results.timedUpTo,
     ...(await (from < 0 && filter.hidesReports
-      ? readNewest(parts, upTo, filter, call)
-      : readPage(parts, { start, upTo }, filter, call))),
+      ? readNewest(parts, upTo, chosen, call)
+      : readPage(parts, { start, upTo }, chosen, call))),
   });
   const last = Math.min(results.last, upTo);
   let found = await read();
-  if (filter.isTimed && found.next > found.timedUpTo && found.timedUpTo < last && !endOf(results, filter).isFinal) {
+  const lacksTimes =
+    filter.isTimed && found.next > found.timedUpTo && found.timedUpTo < last && !endOf(results, filter).isFinal;
+  if (lacksTimes && replica.isOffline && results.awaitsTime(last)) {
+    const cause = `the entries after ${results.timedUpTo} have no time, since the files end before the validators' next reports`;
+    if ((filter.since ?? filter.until) !== undefined)
+      return problem("no-quorum", `${cause}: select by index, or end the period earlier`);
+    call.warnings.push(cause);
+    found = await read({ ...filter, isTimed: false });
+  } else if (lacksTimes) {
     // Without this wait, a page would lack the commands of the last second.
     if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs + replica.reportDelayMs, call.signal)))
       return replica.progress().isBehind
