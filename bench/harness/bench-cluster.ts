@@ -129,15 +129,20 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
     handOvers: 0,
   };
   options.journal?.clusters.push(record);
-  cleaning.defer(async () => {
-    if (options.journal === undefined || cluster.signal.aborted) return;
+  let isCounted = false;
+  const countTerms = async (): Promise<void> => {
+    if (isCounted || options.journal === undefined || cluster.signal.aborted) return;
+    isCounted = true;
     const all = [...first, ...(await cluster.statuses().catch(() => []))];
     record.elections = endedTerms(all, "failed") - endedTerms(first, "failed");
     record.handOvers = endedTerms(all, "planned") - endedTerms(first, "planned");
-  });
+  };
+  cleaning.defer(countTerms);
+  // An audit stops a node. Next to a faulty one, that can cause elections that belong to no measurement.
+  const audit: BenchCluster["audit"] = (...parameters) => countTerms().then(() => cluster.audit(...parameters));
   const kept = cleaning.move();
   const stop = (): Promise<void> => kept.disposeAsync();
-  return { ...cluster, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
+  return { ...cluster, audit, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
 }
 
 type Connections = {
