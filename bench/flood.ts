@@ -27,7 +27,7 @@ import {
 } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { labelled, ofMetric, type Row } from "./report/series.ts";
+import { labelled, ofMetric, type Row, variantTitle } from "./report/series.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
 
 export type FloodFlags = CommonFlags &
@@ -201,8 +201,7 @@ function pictures(file: RunFile): Picture[] {
     : `How does each variant handle ${flood}?`;
   const draw = (name: string, text: string, drawn: readonly Panel[]): Picture => ({
     ...picture(name, setup, { question: text, load: loadTitle(settings) }, drawn, 2),
-    labelOf: (variant) =>
-      variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`),
+    labelOf: variantTitle,
   });
   const [batches, ...others] = panels;
   const variesOnlyLoad = Array.isArray(settings.open) && curve?.summary.every(({ series }) => series === "");

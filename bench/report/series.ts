@@ -77,3 +77,8 @@ function lineOf({ metric, series }: Summary): string {
 function compareX(a: number | string, b: number | string): number {
   return typeof a === "number" && typeof b === "number" ? a - b : 0;
 }
+
+/** Names a variant such as `open=4096` as tables and pictures do. */
+export function variantTitle(variant: string): string {
+  return variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`);
+}

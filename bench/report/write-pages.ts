@@ -17,7 +17,7 @@ import { leaderChangesOf, limitsOf } from "./findings.ts";
 import { originalThroughput } from "./original-juno.ts";
 import { shown, shownWithSpread, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
-import { ofMetric, type Summary } from "./series.ts";
+import { ofMetric, type Summary, variantTitle } from "./series.ts";
 
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
@@ -341,7 +341,7 @@ function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): s
   const figures = summary.filter(({ metric }) => metrics.test(metric));
   const columns = [...Map.groupBy(figures, ({ metric, unit }) => (unit === "times" ? metric : `${metric} (${unit})`))];
   const lines = [...new Set(figures.map(({ series }) => series))].map((variant) => [
-    variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`) || "default",
+    variantTitle(variant) || "default",
     ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),
   ]);
   return markdownTable([[heading, ...columns.map(([title]) => title)], ...lines]);

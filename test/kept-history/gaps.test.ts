@@ -216,19 +216,8 @@ test.serial(
     await stopGateway(site);
 
     const { genesis, gateway: config } = site.cluster.layout;
-    const auditor = spawn(process.execPath, [
-      junoEntry,
-      "gateway",
-      "offline",
-      at(site, "gateway"),
-      "--genesis",
-      genesis,
-    ]);
-    t.teardown(() => void auditor.kill());
-    auditor.stderr.on("data", (text) => t.log(String(text)));
-    t.true(
-      await hasAll(site, String(await Promise.race([once(auditor.stdout, "data"), once(auditor, "exit")])).trim()),
-    );
+    const { url } = await startAuditor(t, genesis, at(site, "gateway"));
+    t.true(await hasAll(site, url));
 
     const copy = join(site.root, "copy");
     renameSync(at(site, "gateway/data"), copy);
