@@ -34,3 +34,9 @@ export async function findGateway(
   stderr.write(`In a browser: ${listen}\nOver HTTP: ${example}\n`);
   return layout.gateway;
 }
+
+/** The console's address, for the lines that stay on the screen. Empty without a gateway. */
+export function browserLines(gateway: string | undefined, env: NodeJS.ProcessEnv): string[] {
+  const config = gateway === undefined ? undefined : readGatewayConfig(gateway, env, {});
+  return config?.ok ? [`In a browser: ${config.value.gateway.listen}`] : [];
+}

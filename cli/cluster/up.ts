@@ -19,7 +19,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault, sharingLine } from "./init.ts";
 import { upDetached } from "./up-detached.ts";
 import { flawOfFlags, overridesOfRun } from "./up-flags.ts";
-import { findGateway } from "./up-gateway.ts";
+import { browserLines, findGateway } from "./up-gateway.ts";
 
 /** Without `nodes`, as many as the folder has, or 4 in a new one. */
 export type UpFlags = FoundingFlags & { readonly gateway: boolean; readonly detach?: boolean };
@@ -67,7 +67,8 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
   );
   const gateway = flags.gateway ? await findGateway(this, layout.value, configs.value) : undefined;
   if (flags.detach) return upDetached(this, { dir: flags.dir, nodes: configs.value, gateway, env });
-  await runHere(this, layout.value, gateway, env);
+  const pinned = [...browserLines(gateway, env), `In another terminal: ${commandLine("repl", "--dir", flags.dir)}`];
+  await runHere(this, layout.value, gateway, env, pinned);
 }
 
 async function runHere(
@@ -75,6 +76,7 @@ async function runHere(
   { dir, nodes }: ClusterLayout,
   gateway: string | undefined,
   env: NodeJS.ProcessEnv,
+  pinned: readonly string[],
 ): Promise<void> {
   const { stdout, stderr } = context.process;
   using held = new DisposableStack();
@@ -98,6 +100,7 @@ async function runHere(
     kill: signals.kill,
     stdout,
     stderr,
+    pinned,
   });
   signals.dispose();
   context.process.exitCode = report.exitCode;

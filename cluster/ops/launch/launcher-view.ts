@@ -19,6 +19,8 @@ type ViewOptions = {
   readonly stdout: Output;
   readonly stderr: Output;
   readonly summaryMs: number;
+  /** Lines that a terminal keeps above the table while the cluster runs, such as the console's address. */
+  readonly pinned?: readonly string[];
   /** Pauses the nodes' output, or resumes it. */
   readonly hold: (held: boolean) => void;
 };
@@ -36,7 +38,7 @@ export function launcherView(options: ViewOptions): View {
   return options.stdout.isTTY === true ? terminalView(options) : plainView(options);
 }
 
-function terminalView({ names, env, stdout }: ViewOptions): View {
+function terminalView({ names, env, stdout, pinned = [] }: ViewOptions): View {
   const colour = env.NO_COLOR === undefined || env.NO_COLOR === "";
   const lines = childLog(names, { pretty: true, colour });
   const screen: LiveScreen = liveScreen(stdout);
@@ -49,7 +51,7 @@ function terminalView({ names, env, stdout }: ViewOptions): View {
       const hint = ending ? "Stopping; a second Ctrl-C kills." : "Ctrl-C stops all nodes.";
       const progress = ending || hasStarted ? [] : startProgress(watched);
       hasStarted = progress.length === 0;
-      screen.table(["", ...progress, ...table.split("\n"), hint]);
+      screen.table(["", ...(ending ? [] : pinned), ...progress, ...table.split("\n"), hint]);
     },
     close: screen.close,
   };

@@ -35,6 +35,8 @@ export type UpOptions = {
   readonly pollMs?: number;
   /** How often a line reports the state if there is no terminal. */
   readonly summaryMs?: number;
+  /** Lines that stay visible on a terminal while the logs scroll. */
+  readonly pinned?: readonly string[];
 };
 
 export type UpReport = {
@@ -57,9 +59,9 @@ export async function up(options: UpOptions): Promise<UpReport> {
     for (const { supervisor } of watched) supervisor.hold(held);
     gateway?.hold(held);
   };
-  const { env, stdout, stderr, summaryMs = 10_000 } = options;
+  const { env, stdout, stderr, summaryMs = 10_000, pinned = [] } = options;
   const names = [...options.nodes.map(({ name }) => name), ...(options.gateway === undefined ? [] : [gatewayName])];
-  const view = launcherView({ names, env, stdout, stderr, summaryMs, hold });
+  const view = launcherView({ names, env, stdout, stderr, summaryMs, pinned, hold });
   // The terminal was closed, or a reader such as `head` has read enough: stop the cluster. A full disk only loses lines.
   const closed = new AbortController();
   const onError = ({ code }: NodeJS.ErrnoException) => {

@@ -25,6 +25,7 @@ function view(
   terminal?: { readonly columns: number; readonly rows: number },
   env: Record<string, string> = {},
   summaryMs = 10_000,
+  pinned: readonly string[] = [],
 ) {
   const [stdout, stderr] = [capturedOutput(terminal), capturedOutput()];
   const holds: boolean[] = [];
@@ -34,6 +35,7 @@ function view(
     stdout: stdout.output,
     stderr: stderr.output,
     summaryMs,
+    pinned,
     hold: (held) => holds.push(held),
   });
   return { shown, stdout, stderr, holds };
@@ -127,6 +129,22 @@ test("on a terminal: the logs, then the table with what each node does, then wha
   shown.close();
   t.true(stripVTControlCharacters(stdout.text()).endsWith("Stopping; a second Ctrl-C kills.\n"));
   t.is(stderr.text(), "");
+});
+
+test("the console's address stays on the screen after many log lines, even if the table does not fit", async (t) => {
+  const node = await watchedNode(t, "node0");
+  const pinned = ["In a browser: http://127.0.0.1:10300", "In another terminal: juno repl"];
+  const { shown, stdout } = view({ columns: 100, rows: 30 }, { NO_COLOR: "1" }, 10_000, pinned);
+  const screen = () => stripVTControlCharacters(stdout.text()).replaceAll("\r", "").split("\n").slice(-30);
+  for (const count of [4, 50]) {
+    for (let line = 0; line < 100; line++) shown.log(0, record);
+    shown.watch(Array(count).fill(node), false);
+    shown.close();
+    for (const line of pinned) t.true(screen().includes(line), `${count} nodes: ${line}`);
+  }
+  shown.watch(Array(50).fill(node), true);
+  shown.close();
+  t.false(screen().includes(pinned[0] ?? ""), "a cluster that stops has no console");
 });
 
 test("NO_COLOR is honoured, where it is not empty", (t) => {
