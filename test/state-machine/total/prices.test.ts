@@ -27,7 +27,7 @@ function timeEach(t: ExecutionContext, setup: Setup, entries: readonly Entry[], 
   const host = startHost(setup);
   for (const entry of entries) {
     takesLessThan(t, loadFactor * (boundMs(entry) + firstUseMs), () => apply(host, entry));
-    // Rules 1 to 5 have calls that exceed their prices (SECURITY.md).
+    // Rules 1 to 5 have calls that exceed their prices (docs/hopper/rules.md).
     if (entry.kind === "command" && !mayPublish(entry.payload) && host.setup.rules >= 6)
       timeRepeats(t, host, entry, what);
   }
