@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about 100 minutes on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder. */
 
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";

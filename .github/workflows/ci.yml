@@ -1,4 +1,4 @@
-# actionlint accepts this file, but no host has run it yet. The stages are those of .ci/run.
+# The stages are those of .ci/run.
 name: CI
 
 on:
