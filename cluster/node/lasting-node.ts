@@ -4,6 +4,8 @@
  */
 import { because } from "../../config/files/because.ts";
 import { readLeft } from "../files/left-file.ts";
+import { startingStatus } from "../status/idle-status.ts";
+import type { Replayed } from "../status/node-status.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { startLeftNode } from "./left-node.ts";
 import { isAbortedStart, type NodeEvents, type RunningNode, startNode } from "./start-node.ts";
@@ -17,7 +19,14 @@ export async function startLastingNode(
   const failure = Promise.withResolvers<never>();
   // Callers that wait for it get the reason.
   failure.promise.catch(() => undefined);
+  /** Set while the node starts again: loading a snapshot can take long, and probes need an answer meanwhile. */
+  let restart: Replayed | undefined;
+  const onReplay = (applied: number, total: number): void => {
+    restart &&= { applied, total };
+    events.onReplay?.(applied, total);
+  };
   const startAgain = (next: NodeSetup): void => {
+    restart = { applied: 0, total: 0 };
     current = current.then(async (node) => {
       await node.stop();
       return isStopping ? node : start({ ...next, createStore: false });
@@ -31,7 +40,8 @@ export async function startLastingNode(
       events.onNote({ level: "info", text: `starting again with ${why}`, facts });
       startAgain({ ...now, ...change });
     };
-    const started = await startOrLeave(now, { ...events, onRestart }, stop);
+    const started = await startOrLeave(now, { ...events, onRestart, onReplay }, stop);
+    restart = undefined;
     started.failed.catch((error: Error) => {
       if (readLeft(now.dataFolder) === undefined) return failure.reject(error);
       events.onNote({ level: "warn", text: error.message, facts: {} });
@@ -44,7 +54,7 @@ export async function startLastingNode(
   const { addresses } = await current;
   return {
     addresses,
-    status: async (wanted) => (await current).status(wanted),
+    status: async (wanted) => (restart === undefined ? (await current).status(wanted) : startingStatus(setup, restart)),
     failed: failure.promise,
     stop: async () => {
       isStopping = true;

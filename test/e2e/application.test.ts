@@ -6,12 +6,17 @@ import { PassThrough, Readable } from "node:stream";
 import test from "ava";
 import { runRepl } from "../../cli/repl/repl.ts";
 import { ledgerOf } from "../../client/ledger.ts";
+import { readStatus } from "../../cluster/status/read-status.ts";
 import { checkReceipt } from "../../sdk/check-receipt.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { clusterIn, example, gatewayOf, initWith, juno, saved } from "./application-cluster.ts";
+import { clusterIn, example, gatewayOf, initWith, juno, saved, untilLogged } from "./application-cluster.ts";
 import { eventually, mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
+
+/** Reading a snapshot takes as long as the environment says. */
+const slowLoad =
+  "if (snapshot !== undefined) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(process.env.LOAD_MS ?? 0));";
 
 const off = /contracts, books and deals are off/;
 
@@ -86,7 +91,12 @@ test.serial("clients, verbs and the gateway pass commands on unparsed, and contr
 test.serial(
   "four validators go through kill -9 of the leader, pruning and a new member; one that differs stops",
   async (t) => {
-    const dir = await initWith(4, example.replace('"deleted"', 'process.env.ODD_TEXT ?? "deleted"'));
+    const dir = await initWith(
+      4,
+      example
+        .replace('"deleted"', 'process.env.ODD_TEXT ?? "deleted"')
+        .replace("  const rows =", `${slowLoad}\n  const rows =`),
+    );
     const card = join(dir, "node4.card");
     await juno(t, 0, dir, "member", "card", "--name", "node4", "--host", "127.0.0.1");
     const cluster = clusterIn(t, dir);
@@ -113,11 +123,13 @@ test.serial(
       },
       180_000,
     );
-    const added = cluster.start(4, pruning);
+    cluster.start(4, { ...pruning, LOAD_MS: "3000" });
     await juno(t, 0, dir, "member", "add", card, "--timeout", "0");
+    await untilLogged(cluster, 4, /starting again with the state of other nodes/);
+    const loading = must(await readStatus(join(cluster.layout.nodes[4].dir, "data"), 2_000));
+    t.truthy(loading.starting, "it answers while it reads the snapshot");
     await eventually("its promotion", async () => (await cluster.status(4))?.membership === "validator" || undefined);
     await cluster.agreement();
-    t.regex(added.output, /starting again with the state of other nodes/);
     t.is((await cluster.status(4))?.membership, "validator");
 
     t.is((await ledger.send("delete k1")).text, "deleted");
