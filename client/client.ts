@@ -106,6 +106,7 @@ export type SendOptions = {
    * to know after a crash what it sent writes it down here. It may return a function that makes this durable: calls that return the same
    * function share one call of it. If either throws, these commands and the call's later ones are not sent, and end with the thrown error.
    * Earlier ones that have no result yet end with `StillPending`; `flood` lists them in the error's `requests`.
+   * Both functions must be synchronous, like `fsyncSync`: the client does not wait for a promise, and warns once if it gets one.
    */
   readonly onSigned?: OnSigned;
   /** The results come without rows and events, which is faster. A receipt still has them. */

@@ -162,3 +162,22 @@ test.serial("sendAll rejects with the error of onSigned, and its results tell se
   t.deepEqual([second instanceof RangeError, second.code, second.results.length], [true, "ENOSPC", 2]);
   await t.throwsAsync(ledger.sendAll(["a"], { onSigned }), { is: thrown });
 });
+
+test.serial(
+  "a client warns once if the sync of onSigned returns a promise, and still sends the commands",
+  async (t) => {
+    const cluster = await startTestCluster(["honest"]);
+    t.teardown(cluster.close);
+    await using client = await open(cluster, 0);
+    const warnings = [];
+    const onWarning = ({ code, message }) => code === "JUNO_ASYNC_ON_SIGNED" && warnings.push(message);
+    process.on("warning", onWarning);
+    t.teardown(() => process.off("warning", onWarning));
+    await client.send("ObserveAccount a", { onSigned: () => () => undefined });
+    t.deepEqual(warnings, []);
+    for (let sent = 0; sent < 2; sent++)
+      await client.send("ObserveAccount a", { onSigned: () => async () => undefined });
+    t.is(warnings.length, 1);
+    t.regex(warnings[0], /Make both functions synchronous/);
+  },
+);
