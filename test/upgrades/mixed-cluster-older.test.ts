@@ -4,3 +4,4 @@ import { testMixed } from "./mixed-versions.ts";
 testMixed("0.4", "c63d8f04", 4);
 testMixed("0.5", "44803890", 5);
 testMixed("0.6", "f0ddd487", 5);
+testMixed("0.7", "413c29b2", 6);

@@ -4,3 +4,4 @@ import { testUpgrade } from "./busy-upgrade.ts";
 testUpgrade("0.4", "c63d8f04", 4, "single");
 testUpgrade("0.5", "44803890", 5, "single");
 testUpgrade("0.6", "f0ddd487", 5, "single");
+testUpgrade("0.7", "413c29b2", 6, "single");
