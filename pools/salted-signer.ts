@@ -53,11 +53,7 @@ export function saltedSigner(
 /** libsodium if it can be loaded, otherwise the reference, which takes ten times as long. */
 export async function loadCurve(): Promise<Curve> {
   try {
-    const { default: sodium } = await import("sodium-native");
-    return {
-      reduce: sodium.crypto_core_ed25519_scalar_reduce,
-      timesBase: sodium.crypto_scalarmult_ed25519_base_noclamp,
-    };
+    return (await import("./sodium.ts")).sodiumCurve;
   } catch {
     return nobleCurve;
   }

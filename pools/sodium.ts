@@ -1,6 +1,10 @@
-/** The engine of libsodium, through the native add-on sodium-native. */
+/**
+ * The engine and the curve of libsodium, through the native add-on sodium-native. No other module may import that package: if it cannot
+ * load, Node raises the error of a second import outside any `try`.
+ */
 import sodium from "sodium-native";
 import type { FastEngine } from "./one-verdict.ts";
+import type { Curve } from "./salted-signer.ts";
 
 /**
  * Cache of libsodium's 64-byte secret keys (seed, then public key) by the seed's array: creating one costs as much as
@@ -18,6 +22,11 @@ export const sodiumEngine: FastEngine = {
     sodium.crypto_sign_detached(signature, message, secretKey(secretSeed));
     return signature.slice();
   },
+};
+
+export const sodiumCurve: Curve = {
+  reduce: sodium.crypto_core_ed25519_scalar_reduce,
+  timesBase: sodium.crypto_scalarmult_ed25519_base_noclamp,
 };
 
 function secretKey(secretSeed: Uint8Array): Uint8Array {

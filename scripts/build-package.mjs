@@ -4,10 +4,14 @@
  */
 import { cpSync } from "node:fs";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { build } from "esbuild";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 process.chdir(root);
+const { build } = await import("esbuild").catch((error) => {
+  if (error.code !== "ERR_MODULE_NOT_FOUND") throw error;
+  console.error("Juno's packages are not installed. Run ./scripts/install.sh, and then this command again.");
+  process.exit(1);
+});
 const outfile = "node_modules/.cache/write-dist.mjs";
 const entryPoints = ["scripts/package/write-dist.ts"];
 await build({ absWorkingDir: root, entryPoints, outfile, bundle: true, format: "esm", packages: "external" });

@@ -14,9 +14,10 @@ pinned=node_modules/node/bin/node
 link=node_modules/.bin/node
 fallback=node_modules/.fallback-node
 
-# True if this Node.js runs, and is as new as `engines` in package.json asks.
+# True if this Node.js runs, and is at least 24.7. The package runs on 24.4, but a checkout does not translate `await using`, with which
+# 24.4 leaves a client open, so that verbs never end.
 is_supported() {
-  "$1" -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major * 1000 + minor >= 24004 ? 0 : 1)' 2>/dev/null
+  "$1" -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major * 1000 + minor >= 24007 ? 0 : 1)' 2>/dev/null
 }
 
 # Node.js 24 needs fewer system libraries than the pinned version.
@@ -50,7 +51,7 @@ choose_node() {
   fi
   echo "$error" >&2
   if [ -e "$pinned" ]; then
-    echo "The pinned Node.js cannot run on this system.$advice Juno also runs on your system's own Node.js, from 24.4 on." >&2
+    echo "The pinned Node.js cannot run on this system.$advice Juno also runs on your system's own Node.js, from 24.7 on." >&2
   else
     echo "The pinned Node.js is not installed. npm downloads it in an install script; to allow that, set npm_config_ignore_scripts=false, delete node_modules, and run this again." >&2
   fi

@@ -26,7 +26,7 @@ export async function dialRawClient(configFile: string): Promise<RawClient> {
   if (!config.ok) throw new Error(config.reason);
   const own = readClientIdentity(config.value);
   if (!own.ok) throw new Error(own.reason);
-  const engine = await loadEngine("sodium");
+  const engine = await loadEngine("simd");
   const sign = (message: Uint8Array): Uint8Array => engine.sign(message, own.value.secretSeed);
   const identity = createIdentity(own.value.clusterId, config.value.client.id as ClientId, sha256, sign);
   const connected = new Set<NodeId>();

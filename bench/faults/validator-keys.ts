@@ -27,7 +27,7 @@ export async function readValidatorKeys(layout: ClusterLayout, leader: number): 
   const { nodes } = layout;
   const identities = nodes.map(({ config }) => mustHave(readNodeIdentity(mustHave(readNodeConfig(config, {}, {})))));
   const { clusterId, genesis } = at(identities, 0);
-  const engine = await loadEngine("sodium");
+  const engine = await loadEngine("simd");
   const configurations = readLedger(layout, leader, (db) => readConfigurations(db, genesis, clusterId, engine.verify));
   const configurationId = configurations.at(-1)?.origin.hash ?? clusterId;
   const idOf = ({ $case }: Body): Digest => (isOfConfiguration($case) ? configurationId : clusterId);

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
 
 /** A checkout with an installation, and an npm that deletes it, as `npm ci` does, and then does the rest of `npm`. */
 function checkout(t: ExecutionContext, npm: string) {
@@ -87,6 +88,31 @@ for (const [name, own, downloaded] of [
     t.is(version(), "pinned");
   });
 }
+
+for (const [own, isTaken] of [
+  ["24.4.0", false],
+  ["24.6.9", false],
+  ["24.7.0", true],
+  ["25.0.0", true],
+] as const) {
+  test(`the machine's Node.js ${own} is ${isTaken ? "" : "not "}new enough for a checkout`, (t) => {
+    const pretends = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${own}'})`;
+    const program = `#!/bin/sh\nexec "${process.execPath}" --import "${pretends}" "$@"`;
+    const { run } = withNodes(t, { pinned: lacksLibrary, own: program, downloaded: lacksLoader });
+    t.is(run().status, isTaken ? 0 : 1);
+  });
+}
+
+test("npm pack in a fresh clone says what to run first", (t) => {
+  const folder = temporaryFolder(t);
+  mkdirSync(join(folder, "scripts"));
+  for (const file of ["package.json", "scripts/build-package.mjs"])
+    copyFileSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)), join(folder, file));
+  const { status, stderr } = spawnSync("npm", ["pack", "--offline"], { cwd: folder, encoding: "utf8" });
+  t.is(status, 1);
+  t.regex(stderr, /Run \.\/scripts\/install\.sh, and then this command again/);
+  t.notRegex(stderr, /ERR_MODULE_NOT_FOUND|^ +at /m);
+});
 
 test("where no Node.js runs, the script shows the system's error, and guesses no cause", (t) => {
   const { status, stderr } = withNodes(t, { pinned: lacksLoader, own: tooOld, downloaded: lacksLoader }).run();

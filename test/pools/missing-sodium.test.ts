@@ -1,29 +1,38 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import test from "ava";
+import { temporaryFolder } from "../cli/juno-process.ts";
+import { withoutAddon } from "./without-addon.ts";
 
-/** Makes Node fail to find sodium-native, as on a machine for which it was not built; threads inherit it. */
-const withoutSodium = `data:text/javascript,${encodeURIComponent(`
-  import { registerHooks } from "node:module";
-  process.env.TEST_UNBUNDLED = "1";
-  registerHooks({
-    resolve(name, context, next) {
-      if (name === "sodium-native") throw new Error("no native add-on for this machine\\nwith a second line");
-      return next(name, context);
-    },
-  });
-`)}`;
+const folder = temporaryFolder();
+let env: NodeJS.ProcessEnv;
 
-const expected =
-  'sodium-native cannot be loaded here (no native add-on for this machine); choose engine = "simd" or "openssl"';
+test.before(() => {
+  env = { ...process.env, ...withoutAddon(folder.path) };
+});
+test.after.always(folder.remove);
 
-/** Runs a program on a machine without sodium-native, or with these flags of Node, and returns what it prints. */
-async function printed(program: string, flags = ["--import", withoutSodium]): Promise<string> {
-  const folder = new URL("../../pools/", import.meta.url).href;
-  const source = `const pools = ${JSON.stringify(folder)};\n${program}`;
+const expected = 'sodium-native cannot be loaded here \\(.+\\); choose engine = "simd" or "openssl"';
+
+/** Runs a program on a machine where sodium-native does not load, and returns what it prints. */
+async function printed(program: string, flags: readonly string[] = []): Promise<string> {
+  const pools = new URL("../../pools/", import.meta.url).href;
+  const source = `const pools = ${JSON.stringify(pools)};\n${program}`;
   const args = [...flags, "--eval", source];
-  return (await promisify(execFile)(process.execPath, args)).stdout.trim();
+  return (await promisify(execFile)(process.execPath, args, { env })).stdout.trim();
 }
+
+test("a signer and an engine do without it, whether they load together or in turn", async (t) => {
+  for (const order of ["loadCurve(), loadEngine('simd')", "await loadCurve(), loadEngine('simd')"]) {
+    const output = await printed(`
+      const { loadEngine } = await import(pools + "engine.ts");
+      const { loadCurve, nobleCurve } = await import(pools + "salted-signer.ts");
+      const [curve, engine] = await Promise.all([${order}]);
+      console.log(curve === nobleCurve, engine.name, (await loadCurve()) === nobleCurve);
+    `);
+    t.is(output, "true simd true");
+  }
+});
 
 test("an engine that cannot be loaded says in one line what to do, and the others run", async (t) => {
   const output = await printed(`
@@ -33,7 +42,7 @@ test("an engine that cannot be loaded says in one line what to do, and the other
     console.log(engine.verify(new Uint8Array(64), new Uint8Array(0), new Uint8Array(32)));
   `);
   // y = 0 as key and R, S = 0: of small order, so valid.
-  t.is(output, `${expected}\ntrue`);
+  t.regex(output, new RegExp(`^${expected}\ntrue$`));
 });
 
 test("the pool does not start then, says the same, and leaves nothing that keeps the process", async (t) => {
@@ -42,7 +51,7 @@ test("the pool does not start then, says the same, and leaves nothing that keeps
     const config = { engine: "sodium", threads: 2, name: "t/missing" };
     await startPiscinaVerifier(config).catch((error) => console.log(error.message));
   `);
-  t.is(output, expected);
+  t.regex(output, new RegExp(`^${expected}$`));
 });
 
 test("a pool that is never closed does not keep the process either", async (t) => {

@@ -178,7 +178,7 @@ async function signedTransfers(
   random: Random,
 ): Promise<() => Uint8Array> {
   const { clusterId } = mustHave(readGenesisFile(cluster.layout.genesis));
-  const engine = await loadEngine("sodium");
+  const engine = await loadEngine("simd");
   let number = 0;
   return () => {
     const user = number++ % users.length;

@@ -42,7 +42,7 @@ export async function checkTimer(
   { signal }: Session,
 ): Promise<() => Promise<number>> {
   const engine = await loadEngine(name);
-  const made = commandBatch(await loadEngine("sodium"), count, false, "shared", keys);
+  const made = commandBatch(await loadEngine("simd"), count, false, "shared", keys);
   // The first check fills them in.
   const batch = hints ? { ...made, hints: new Uint8Array(count * 32) } : made;
   return async () => {
