@@ -1,14 +1,17 @@
 /** Runs one tier of the tests. This is `npm test`, and scripts/test.sh calls it after it has installed the packages. */
-import { spawnSync } from "node:child_process";
+import { type SpawnOptions, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { findProgram } from "../test/find-program.ts";
 import { cases } from "../test/search-size.ts";
+import { condenseOutput } from "../test/together/condense-output.ts";
 import { cpuMs } from "../test/together/progress.ts";
 import { reportTimes } from "../test/together/report-times.ts";
 import { parseRunArguments, type RunArguments, usage } from "../test/together/run-arguments.ts";
-import { watchRun } from "../test/together/watch-run.ts";
+import { type Deadlines, type WatchedRun, watchRun } from "../test/together/watch-run.ts";
+
+const progressMs = 15_000;
 
 /** All that `--bare` leaves in PATH: npm, and what the smallest installation of Debian has. */
 const basicPrograms =
@@ -43,7 +46,8 @@ async function runTier({ selection, files, flags }: RunArguments): Promise<boole
   const slowMinutes = JUNO_TESTS === "repeats" ? 45 : 15;
   const fileMs = Math.min(cases(isQuick ? 6 : slowMinutes), 24 * 60) * 60_000;
   const deadlines = { fileMs, runMs: 6 * fileMs, graceMs: 15_000 };
-  const { ok, flaws, times } = await watchRun([`--timeout=${deadlines.runMs}`, ...files], options, deadlines);
+  const args = [`--timeout=${deadlines.runMs}`, ...files];
+  const { ok, flaws, times } = await (flags.list ? watchRun : watchCondensed)(args, options, deadlines);
 
   console.log(`\n${reportTimes(times, flags.times ? "all" : isQuick ? "quick" : "longest").join("\n")}`);
   // Only Linux reports the time of child processes. Elsewhere, the files' own times are all that is known.
@@ -55,6 +59,20 @@ async function runTier({ selection, files, flags }: RunArguments): Promise<boole
   for (const flaw of flaws) console.log(`FAILED: ${flaw}`);
   if (JUNO_TESTS === "quick") console.log("These were the quick tests. To run the others: ./scripts/test.sh --slow");
   return ok;
+}
+
+/** Prints progress in place of the tests that pass. */
+async function watchCondensed(args: string[], options: SpawnOptions, deadlines: Deadlines): Promise<WatchedRun> {
+  const colour = process.stdout.isTTY && process.stdout.hasColors() ? ["--color"] : [];
+  const piped: SpawnOptions = { ...options, stdio: ["inherit", "pipe", "inherit"] };
+  let condensing = Promise.resolve(0);
+  const run = await watchRun([...colour, ...args], piped, deadlines, (output) => {
+    condensing = condenseOutput(output, console.log, progressMs);
+  });
+  const passed = await condensing;
+  // ava gives this number only if no test has failed.
+  if (!run.ok) console.log(`  ${passed} ${passed === 1 ? "test" : "tests"} passed`);
+  return run;
 }
 
 function readArguments(): RunArguments {

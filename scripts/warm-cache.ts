@@ -10,6 +10,12 @@ import { searchSeed } from "../test/search-size.ts";
 const root = new URL("..", import.meta.url);
 // The folder of ava.config.js.
 enableCompileCache(process.env.NODE_COMPILE_CACHE ?? "node_modules/.cache/compiled");
+await import("../pools/sodium.ts").catch(() => {
+  console.error(
+    "The tests need sodium-native, which cannot be loaded here (on Linux it needs glibc 2.33). Juno itself runs without it.",
+  );
+  process.exit(1);
+});
 await writeBundles();
 const files = globSync(
   [

@@ -6,7 +6,7 @@ import { areas } from "./slow-files.ts";
 const areaNames = Object.keys(areas);
 
 export const usage: string = `Usage: ./scripts/test.sh [--engine | --slow [AREA ...] | --tools | --shorter | --repeats] [--part K/N]
-                         [--bare] [--other-machine] [--times] [FILE.test.ts ...]
+                         [--bare] [--other-machine] [--list] [--times] [FILE.test.ts ...]
 
 Without flags: the quick tests, which need only Node.js and npm. With files: only their tests.
 npm test takes the same arguments. For ava's own flags, such as --match, run npx ava FILE.
@@ -20,13 +20,14 @@ npm test takes the same arguments. For ava's own flags, such as --match, run npx
   --part K/N        only the Kth of N parts, such as 2/4
   --bare            hides the optional programs, as on a fresh machine
   --other-machine   imitates 16 processors, no /proc and one loopback address, as on a large Mac
+  --list            lists the tests that pass, with their logs, in place of a line of progress
   --times           prints the time that each file took`;
 
 export type RunArguments = {
   readonly selection: Selection;
   /** If there are any, they replace the selection's files. */
   readonly files: readonly string[];
-  readonly flags: Readonly<Partial<Record<"bare" | "other-machine" | "times" | "help", boolean>>>;
+  readonly flags: Readonly<Partial<Record<"bare" | "other-machine" | "list" | "times" | "help", boolean>>>;
 };
 
 const toggle = { type: "boolean" } as const;
@@ -39,6 +40,7 @@ const options = {
   part: { type: "string" },
   bare: toggle,
   "other-machine": toggle,
+  list: toggle,
   times: toggle,
   help: toggle,
 } as const;

@@ -102,7 +102,7 @@ export const areas: Readonly<Record<string, Area>> = {
   },
   releases: {
     alone: ["package/*", "upgrades/*"],
-    together: ["together/watch-run"],
+    together: ["together/{output,watch-run}"],
   },
 };
 

@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { existsSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type Progress, readProgress } from "./progress.ts";
@@ -22,16 +23,19 @@ export type WatchedRun = {
   readonly times: readonly FileTime[];
 };
 
+/** `onOutput` gets ava's standard output, if `options` make that a pipe. */
 export async function watchRun(
   args: readonly string[],
   options: SpawnOptions,
   deadlines: Deadlines,
+  onOutput?: (output: Readable) => void,
 ): Promise<WatchedRun> {
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-tests-"));
   const journal = join(folder.path, "journal");
   writeFileSync(journal, "");
   const env = { ...options.env, TEST_JOURNAL: journal, TEST_OWNER: `${journal}:ava` };
   const child = spawn(process.execPath, [ava, ...args], { ...options, env });
+  if (child.stdout !== null) onOutput?.(child.stdout);
   const flaws: string[] = [];
   const ended = new Set<number>();
   const endFiles = (begunBeforeMs: number, why: string): void => {

@@ -37,7 +37,7 @@ const juno = junoIn.bind(undefined, dir);
 /** Runs a program of that version's pages, with today's modules in place of the package. */
 async function runProgram(t: ExecutionContext, name: string, wanted: RegExp, gateway = ""): Promise<void> {
   const program = name.endsWith(".py") ? "python3" : process.execPath;
-  if (spawnSync(program, ["--version"]).error) return t.log(`${program} is not installed`);
+  if (spawnSync(program, ["--version"]).error) return console.log(`${program} is not installed`);
   const text = readFileSync(new URL(`0.2/${name}.txt`, import.meta.url), "utf8")
     .replace('"juno-bft"', '"./client/index.ts"')
     .replace('"juno-bft/http"', '"./sdk/index.ts"')

@@ -39,7 +39,7 @@ const textOf = (name: string) => readFileSync(new URL(`0.3/${name}.txt`, import.
 /** Runs a program of that version's pages, with today's modules in place of the package. */
 async function run(t: ExecutionContext, name: string, text: string, wanted: RegExp, gateway = ""): Promise<void> {
   const program = name.endsWith(".py") ? "python3" : process.execPath;
-  if (spawnSync(program, ["--version"]).error) return t.log(`${program} is not installed`);
+  if (spawnSync(program, ["--version"]).error) return console.log(`${program} is not installed`);
   const local = text
     .replaceAll('"juno-bft"', '"./client/index.ts"')
     .replaceAll('"juno-bft/http"', '"./sdk/index.ts"')
