@@ -94,6 +94,20 @@ export function baseOf(xName: string, fewest: number): Base {
       : { series, count: fewest };
 }
 
+/** Each speed-up as the ratio of two median rates, so that it agrees with the printed rates. Its range is that of the runs' own ratios. */
+export function speedUpsOfMedians(summary: readonly Summary[]): Summary[] {
+  const rates = ofMetric(summary, "rate");
+  const rateOf = (series: string, count: Summary["x"]): number | undefined =>
+    rates.find((rate) => rate.series === series && rate.x === count)?.median;
+  return ofMetric(summary, "speed-up").map((speedUp) => {
+    const counts = rates.filter(({ series }) => series === speedUp.series).map(({ x }) => Number(x));
+    const base = baseOf(speedUp.xName, Math.min(...counts))(speedUp.series);
+    const rate = rateOf(speedUp.series, speedUp.x);
+    const baseRate = rateOf(base.series, base.count);
+    return rate === undefined || baseRate === undefined ? speedUp : { ...speedUp, median: rate / baseRate };
+  });
+}
+
 /** Rates, speed-ups, and the pool's rate relative to independent processes. */
 export function rowsOf(
   rates: ReadonlyMap<number, readonly CoresFigure[]>,

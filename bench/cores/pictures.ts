@@ -5,7 +5,14 @@ import { runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "../report/charts.ts";
 import type { RunFile, Settings } from "../report/run-file.ts";
 import { ofMetric, type Summary } from "../report/series.ts";
-import { aboveIdealNotes, ceilingMetric, threadMetric, threadsName, validatorSeries } from "./figures.ts";
+import {
+  aboveIdealNotes,
+  ceilingMetric,
+  speedUpsOfMedians,
+  threadMetric,
+  threadsName,
+  validatorSeries,
+} from "./figures.ts";
 
 const layoutTitles: Readonly<Record<string, string>> = {
   [`${validatorSeries}, single`]: "one thread",
@@ -40,7 +47,7 @@ export function pictures(file: RunFile): Picture[] {
 function picturesOf(file: RunFile): Picture[] {
   const { setup, settings, summary } = file;
   const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries));
-  const speedUps = ofMetric(summary, "speed-up");
+  const speedUps = speedUpsOfMedians(summary);
   const ceilings = ceilingsOf(summary);
   const varied = String(settings.varied ?? "cores");
   const isBars = countsOf([...rates, ...speedUps]).length <= barCountsMax;
@@ -51,8 +58,16 @@ function picturesOf(file: RunFile): Picture[] {
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
   );
-  const draw = (name: string, question: string, shown: readonly Summary[], panels: readonly Panel[]): Picture => {
-    const warnings = aboveIdealNotes(speedUps.filter(({ series }) => shown.some((figure) => figure.series === series)));
+  const draw = (
+    name: string,
+    question: string,
+    shown: readonly Summary[],
+    panels: readonly Panel[],
+    note = "",
+  ): Picture => {
+    // The run warns by the median of its runs' ratios, which can exceed the ideal when the drawn ratio does not.
+    const judged = [...speedUps, ...ofMetric(summary, "speed-up")];
+    const warnings = aboveIdealNotes(judged.filter(({ series }) => shown.some((figure) => figure.series === series)));
     return {
       ...picture(
         name,
@@ -61,7 +76,8 @@ function picturesOf(file: RunFile): Picture[] {
           question,
           load: loadOf(shown, settings),
           isPlaced: false,
-          warnings: warnings.map((note) => note.replace(/^a/, "A").replace(/:.*/, ".")),
+          warnings: warnings.map((warning) => warning.replace(/^a/, "A").replace(/:.*/, ".")),
+          note,
         },
         panels,
         2,
@@ -73,8 +89,9 @@ function picturesOf(file: RunFile): Picture[] {
   if (rates.length > 0) {
     const panel = isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings);
     const hasSeveralLayouts = new Set(rates.map(({ series }) => layoutTitles[series])).size > 1;
+    const note = isBars && isOneSeries(rates) ? ceilingNote(rates, ceilings) : "";
     const subject = hasSeveralLayouts ? "each layout" : "one node";
-    drawn.push(draw("cores", `How much do more ${varied} help ${subject}?`, rates, [panel]));
+    drawn.push(draw("cores", `How much do more ${varied} help ${subject}?`, rates, [panel], note));
   }
   if (speedUps.length > 0) {
     const panel = isBars ? speedUpBars(speedUps) : speedUpLines(speedUps, settings);
@@ -189,17 +206,29 @@ function ticksBetween(min: number, max: number): number[] {
   return few.length >= 3 ? few : ticksOf([1, 1.5, 2, 3, 4, 5, 7]);
 }
 
+function isOneSeries(rates: readonly Summary[]): boolean {
+  return new Set(rates.map(({ series }) => series)).size === 1;
+}
+
+/** A lone layout's estimate has no other to compare with, and its bar would dwarf the measured ones. So the caption has it. */
+function ceilingNote(rates: readonly Summary[], ceilings: readonly Summary[]): string {
+  const ceiling = ceilings.find(({ series }) => series === rates[0]?.series);
+  if (ceiling === undefined) return "";
+  return `Estimated ceiling with enough cores and an instant disk: ${rateText(Number(ceiling.median.toPrecision(2)))}.`;
+}
+
+function measuredBars(rates: readonly Summary[]): Panel {
+  const [fewer, more] = rates;
+  const title =
+    fewer === undefined || more === undefined
+      ? ""
+      : `${countText(more)} give ${(more.median / fewer.median).toFixed(2)} times the rate of ${countText(fewer)}`;
+  const bars = rates.map((rate) => barOf(rate, countText(rate)));
+  return barsPanel(title, "commands/s", bars, ",.0f");
+}
+
 function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Panel {
-  // A lone layout's estimate has no other to compare with, and its bar would dwarf the measured ones.
-  const [only, ...others] = ceilings;
-  if (only !== undefined && others.length === 0 && rates.every(({ series }) => series === only.series)) {
-    const title = `Estimated ceiling with enough cores and an instant disk: ${rateText(Number(only.median.toPrecision(2)))}`;
-    return barsPanel(
-      title,
-      "commands/s",
-      rates.map((rate) => barOf(rate, countText(rate))),
-    );
-  }
+  if (isOneSeries(rates)) return measuredBars(rates);
   const bars = [...Map.groupBy(rates, ({ series }) => series)].flatMap(([series, measured]) => [
     ...measured.map((rate) => barOf(rate, countText(rate))),
     ...ceilings
@@ -221,12 +250,19 @@ function speedUpBars(speedUps: readonly Summary[]): Panel {
     .map((speedUp) => barOf(speedUp, countText(speedUp)));
   const counts = countsOf(speedUps);
   const ideal = Number((Math.max(...counts) / Math.min(...counts)).toFixed(2));
-  return barsPanel(speedUps[0]?.xName === threadsName ? "Speed-up" : `Speed-up; ideal: ${ideal}`, "times", bars);
+  return barsPanel(speedUps[0]?.xName === threadsName ? "Speed-up" : `Speed-up; ideal: ${ideal}`, "times", bars, ".2f");
 }
 
-function barsPanel(title: string, unit: string, points: readonly Point[]): Panel {
+function barsPanel(title: string, unit: string, points: readonly Point[], valueFormat?: string): Panel {
   const axis = { title: unit };
-  return { title, width: 440, height: 26 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
+  return {
+    title,
+    width: 440,
+    height: 26 * points.length,
+    x: axis,
+    y: axis,
+    marks: [{ kind: "bar", points, valueFormat }],
+  };
 }
 
 function barOf(figure: Summary, detail: string): Point {

@@ -61,7 +61,13 @@ type Mark =
   /** A row for each x, with a dot for each series. */
   | { readonly kind: "dots"; readonly points: readonly Point[] }
   /** Horizontal bars, one for each series; dots on a logarithmic axis. With a `reference`, that value has a dashed line, and each bar shows its own. */
-  | { readonly kind: "bar"; readonly points: readonly Point[]; readonly reference?: number };
+  | {
+      readonly kind: "bar";
+      readonly points: readonly Point[];
+      readonly reference?: number;
+      /** Writes each value on its bar, in this format of d3. */
+      readonly valueFormat?: string;
+    };
 
 const font = "DejaVu Sans, Verdana, sans-serif";
 const panelWidth = 380;
@@ -82,6 +88,8 @@ type Heading = {
   /** Replaces the limit that the run has observed. */
   readonly limit?: string;
   readonly warnings?: readonly string[];
+  /** The caption's last line. */
+  readonly note?: string;
 };
 
 type Caption = Heading & { readonly machine: string };
@@ -161,9 +169,10 @@ function captionTitle({
   machine,
   limit = "",
   warnings = [],
+  note = "",
 }: Caption): NonNullable<TopLevelSpec["title"]> {
   const warning = warnings.length === 0 ? "" : `Warning: ${warnings.join(" ")}`;
-  return titleOf(question, [sentence(load), machine, limit, warning]);
+  return titleOf(question, [sentence(load), machine, limit, warning, note]);
 }
 
 /** Wraps long lines, and leaves out empty ones. */
@@ -239,6 +248,14 @@ function referenceLayers(points: readonly Point[], reference: number, rows: obje
   ];
 }
 
+function valueLayer(points: readonly Point[], format: string, rows: object): object {
+  return {
+    data: { values: points },
+    mark: { type: "text", align: "left", x: 0, dx: 6, fontSize: 11, fontWeight: "bold", color: "white" },
+    encoding: { y: rows, text: { field: "y", type: "quantitative", format } },
+  };
+}
+
 function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
   if (mark.kind === "dots") return dotLayers(mark.points, y);
   const data = { values: mark.points };
@@ -259,6 +276,7 @@ function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
       },
       { data, mark: { type: "rule", color: "#444444" }, encoding: spread },
       ...(mark.reference === undefined ? [] : referenceLayers(mark.points, mark.reference, named, y)),
+      ...(mark.valueFormat === undefined ? [] : [valueLayer(mark.points, mark.valueFormat, named)]),
     ];
   }
   const at = { x: encode("x", x), y: encode("y", y) };

@@ -73,7 +73,9 @@ const ownBlocks: Readonly<Record<string, Writers>> = {
       ),
   },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
-  faults: { shares: (file) => variantTable(file, "fault", /^(share|time until the leader)/) },
+  faults: {
+    shares: (file) => variantTable(file, "fault", /^(share|time until the leader|longest wait of the censored)/),
+  },
   throughput: { original: nextToOriginal },
   peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
@@ -247,17 +249,13 @@ function systemTitle(system: string): string {
   return system === "etcd" ? "etcd from Node" : system;
 }
 
-/** Each system's rate; next to those of etcd, Juno's rate over it. */
+/** Each system's rate, with the range of its runs. */
 function peerRates(file: RunFile): string {
   const { summary } = file;
   const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
   const systems = [...new Set(rates.map(({ series }) => series))];
-  const cell = (load: Summary["x"], system: string): string => {
-    const rate = rates.find(({ x, series }) => x === load && series === system);
-    const ratio = ofMetric(summary, `Juno / ${system}`).find(({ x, series }) => x === load && series === "rate");
-    if (rate === undefined) return "-";
-    return ratio === undefined ? shown(rate.median) : `${shown(rate.median)} (${ratio.median.toFixed(2)})`;
-  };
+  const cell = (load: Summary["x"], system: string): string =>
+    shownWithSpread(rates.find(({ x, series }) => x === load && series === system));
   const loads = [...new Set(rates.map(({ x }) => x))];
   return markdownTable([
     ["commands/s", ...systems.map(systemTitle), "Juno's limit"],

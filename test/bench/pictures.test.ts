@@ -86,11 +86,21 @@ test("the README's pictures are single panels with load, machine and limit, and 
   }
 });
 
-test("a lone layout has bars only for measured rates", async (t) => {
-  const drawn = at(spreadBenchmark.pictures(mustHave(readRun(join(publishedFolder, "spread.json")))), 0);
-  const svg = await renderSvg(drawn.spec);
-  t.is(svg.match(/aria-roledescription="bar"/g)?.length, 2);
-  t.regex(svg, />Estimated ceiling [^<]*: [\d,]+\/s</);
+test("a lone layout leads with the ratio of its measured bars, and has its estimate in the caption", async (t) => {
+  const run = mustHave(readRun(join(publishedFolder, "spread.json")));
+  const [rates, speedUps] = await Promise.all(spreadBenchmark.pictures(run).map(({ spec }) => renderSvg(spec)));
+  const [one, two] = run.summary
+    .filter(({ metric, series }) => metric === "rate" && series === "one validator, spread")
+    .map(({ median }) => median);
+  const ratio = (two / one).toFixed(2);
+  t.is(rates.match(/aria-roledescription="bar"/g)?.length, 2);
+  for (const text of [
+    `2 cores give ${ratio} times the rate of 1 core`,
+    ...[one, two].map((rate) => Math.round(rate).toLocaleString("en")),
+  ])
+    t.true(rates.includes(`>${text}</text>`), text);
+  t.regex(rates, />Estimated ceiling [^<]*: [\d,]+\/s\.<\/tspan>/);
+  t.true(speedUps.includes(`>${ratio}</text>`), "the picture of speed-ups has the same ratio");
 });
 
 test("a picture's coordinates are rounded, and its texts are not", async (t) => {
