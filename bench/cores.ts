@@ -16,6 +16,7 @@ import {
   limitNotes,
   rowsOf,
   threadsName,
+  withSpeedUpsOfMedians,
 } from "./cores/figures.ts";
 import { pictures } from "./cores/pictures.ts";
 import { planOf, scheduleOf } from "./cores/plan.ts";
@@ -49,6 +50,7 @@ export type CoresFlags = CommonFlags &
 export const coresBenchmark: Benchmark<CoresFlags> = {
   name: "cores",
   headline: /^(rate|speed-up)$/,
+  shownSummary: withSpeedUpsOfMedians,
   measure,
   pictures,
 };
@@ -104,6 +106,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
     pool: "independent processes check the same signatures as the pool, one process on each core: their sum is what the machine allows.",
     threads: "a cluster's threads are those of the layout spread, each on the node where it is busiest.",
   };
+  const summary = withSpeedUpsOfMedians(summarize(rates));
   return {
     settings,
     rows: [...rates, ...results.rows],
@@ -114,8 +117,8 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
       ...parts.map((name) => notes[name]),
       ...results.notes,
       ...limitNotes(results.rows),
-      ...excessNotes(summarize(rates)),
-      ...aboveIdealNotes(summarize(rates)),
+      ...excessNotes(summary),
+      ...aboveIdealNotes(summary),
     ],
   };
 }

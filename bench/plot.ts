@@ -159,10 +159,13 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
     throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
   if (new Set(runs.map((run) => hasShares(run.summary))).size > 1)
     throw new Error("floods with and without --fault have different pictures; plot them separately");
+  const { nodes, pictures, headline, shownSummary } = reportOf(first);
   const summary = runs.flatMap((run, i) =>
-    run.summary.map((one) => ({ ...one, series: labelled(at(labels, i), one.series) })),
+    (shownSummary?.(run.summary) ?? run.summary).map((one) => ({
+      ...one,
+      series: labelled(at(labels, i), one.series),
+    })),
   );
-  const { nodes, pictures, headline } = reportOf(first);
   const shown = summary.filter(({ metric }) => !(headline instanceof RegExp) || headline.test(metric));
   const panels = [...Map.groupBy(shown, ({ metric, unit }) => `${metric} ${unit}`).values()].map(panelOf);
   // A benchmark that sweeps draws runs as it draws its variants.

@@ -94,17 +94,18 @@ export function baseOf(xName: string, fewest: number): Base {
       : { series, count: fewest };
 }
 
-/** Each speed-up as the ratio of two median rates, so that it agrees with the printed rates. Its range is that of the runs' own ratios. */
-export function speedUpsOfMedians(summary: readonly Summary[]): Summary[] {
+/** Makes each speed-up the ratio of two median rates, so that it agrees with them. Its range stays that of the runs' own ratios. */
+export function withSpeedUpsOfMedians(summary: readonly Summary[]): Summary[] {
   const rates = ofMetric(summary, "rate");
   const rateOf = (series: string, count: Summary["x"]): number | undefined =>
     rates.find((rate) => rate.series === series && rate.x === count)?.median;
-  return ofMetric(summary, "speed-up").map((speedUp) => {
-    const counts = rates.filter(({ series }) => series === speedUp.series).map(({ x }) => Number(x));
-    const base = baseOf(speedUp.xName, Math.min(...counts))(speedUp.series);
-    const rate = rateOf(speedUp.series, speedUp.x);
+  return summary.map((figure) => {
+    if (figure.metric !== "speed-up") return figure;
+    const counts = rates.filter(({ series }) => series === figure.series).map(({ x }) => Number(x));
+    const base = baseOf(figure.xName, Math.min(...counts))(figure.series);
+    const rate = rateOf(figure.series, figure.x);
     const baseRate = rateOf(base.series, base.count);
-    return rate === undefined || baseRate === undefined ? speedUp : { ...speedUp, median: rate / baseRate };
+    return rate === undefined || baseRate === undefined ? figure : { ...figure, median: rate / baseRate };
   });
 }
 

@@ -8,10 +8,10 @@ import { ofMetric, type Summary } from "../report/series.ts";
 import {
   aboveIdealNotes,
   ceilingMetric,
-  speedUpsOfMedians,
   threadMetric,
   threadsName,
   validatorSeries,
+  withSpeedUpsOfMedians,
 } from "./figures.ts";
 
 const layoutTitles: Readonly<Record<string, string>> = {
@@ -47,7 +47,7 @@ export function pictures(file: RunFile): Picture[] {
 function picturesOf(file: RunFile): Picture[] {
   const { setup, settings, summary } = file;
   const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries));
-  const speedUps = speedUpsOfMedians(summary);
+  const speedUps = ofMetric(withSpeedUpsOfMedians(summary), "speed-up");
   const ceilings = ceilingsOf(summary);
   const varied = String(settings.varied ?? "cores");
   const isBars = countsOf([...rates, ...speedUps]).length <= barCountsMax;
@@ -65,9 +65,7 @@ function picturesOf(file: RunFile): Picture[] {
     panels: readonly Panel[],
     note = "",
   ): Picture => {
-    // The run warns by the median of its runs' ratios, which can exceed the ideal when the drawn ratio does not.
-    const judged = [...speedUps, ...ofMetric(summary, "speed-up")];
-    const warnings = aboveIdealNotes(judged.filter(({ series }) => shown.some((figure) => figure.series === series)));
+    const warnings = aboveIdealNotes(speedUps.filter(({ series }) => shown.some((figure) => figure.series === series)));
     return {
       ...picture(
         name,

@@ -17,7 +17,7 @@ import type { Picture } from "../report/charts.ts";
 import { type Headline, renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, type Settings } from "../report/run-file.ts";
 import { type Destination, drawingAdvice, folderForIncomplete, saveRun, writeLogs } from "../report/save-run.ts";
-import type { Row } from "../report/series.ts";
+import type { Row, Summary } from "../report/series.ts";
 import { writePages } from "../report/write-pages.ts";
 import { durationText, usualMinutes } from "./durations.ts";
 import type { SweepFlags } from "./flags.ts";
@@ -73,6 +73,8 @@ export type Benchmark<Flags extends CommonFlags> = {
   readonly name: string;
   /** The figures that answer its question. Only these are printed. */
   readonly headline: Headline;
+  /** Adjusts the figures that are printed or plotted. The run's files keep the plain medians. */
+  readonly shownSummary?: (summary: readonly Summary[]) => Summary[];
   /** Whether it compares lists of the nodes' settings, or starts no nodes. Otherwise each setting has one value. */
   readonly nodes?: "swept" | "none";
   /** Where nodes and clients run, unless all are on this machine. */
@@ -146,7 +148,8 @@ export function runBenchmark<Flags extends CommonFlags>(
         session.say(`The nodes' logs: ${writeLogs(folderForIncomplete(folder, name), name, logs)}`);
       throw new Error(file?.errors.join("\n") || "nothing was measured");
     }
-    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file, benchmark.headline));
+    const shown = { ...file, summary: benchmark.shownSummary?.(file.summary) ?? file.summary };
+    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(shown, benchmark.headline));
     await saveRun(destination, file, logs, session.say);
     for (const page of writePages(folder)) session.say(`Updated: ${page}`);
     if (file.errors.length === 0) return true;

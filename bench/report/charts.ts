@@ -66,7 +66,7 @@ type Mark =
       readonly points: readonly Point[];
       readonly reference?: number;
       /** Writes each value on its bar, in this format of d3. */
-      readonly valueFormat?: string;
+      readonly valueFormat?: string | undefined;
     };
 
 const font = "DejaVu Sans, Verdana, sans-serif";

@@ -2,14 +2,14 @@
 import { join } from "node:path";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
-import { aboveIdealNotes, ceilingMetric } from "../../bench/cores/figures.ts";
+import { aboveIdealNotes, ceilingMetric, rowsOf, withSpeedUpsOfMedians } from "../../bench/cores/figures.ts";
 import { pictures } from "../../bench/cores/pictures.ts";
 import { endingThread } from "../../bench/cores/sizes.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
-import { ofMetric } from "../../bench/report/series.ts";
+import { ofMetric, summarize } from "../../bench/report/series.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { madeUpRun, plannedOn } from "./made-up-cores.ts";
 
@@ -124,4 +124,23 @@ test("two numbers of cores get bars, which name the layouts by their threads", a
   t.notRegex(svg, /"line mark"/);
   for (const text of ["one thread: 1 core", "three threads: 2 cores", "a thread for each actor: estimated ceiling"])
     t.true(texts.includes(text), text);
+});
+
+test("a shown speed-up is the ratio of the median rates, within the range of the runs' own ratios", (t) => {
+  const figures = (value) => [{ series: "one validator, spread", unit: "commands/s", value }];
+  const rows = [
+    [100, 200],
+    [200, 220],
+    [150, 300],
+  ].flatMap(([one, two], i) =>
+    rowsOf(
+      new Map([
+        [1, figures(one)],
+        [2, figures(two)],
+      ]),
+      i + 1,
+    ),
+  );
+  const [, speedUp] = ofMetric(withSpeedUpsOfMedians(summarize(rows)), "speed-up");
+  t.like(speedUp, { x: 2, median: 220 / 150, min: 1.1, max: 2 });
 });
