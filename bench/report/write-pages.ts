@@ -229,7 +229,11 @@ function peerHeadline({ summary, settings, setup: machine, errors }: RunFile): s
   const chosen = [
     { metric: "rate", load: /^std\/money, (\d+ clients)$/, title: "`std/money` transfers a second, $1" },
     { metric: "rate", load: /^demo, one client, (.+ in flight)$/, title: "demo transfers a second, one client, $1" },
-    { metric: "latency p50", load: /^.+ (\d+)\/s$/, title: "median latency at $1 commands a second, in ms" },
+    {
+      metric: "latency p50",
+      load: /^std\/money, (\d+ clients).* (\d+)\/s$/,
+      title: "median latency in ms, $2 `std/money` transfers a second, $1",
+    },
   ];
   const systems = [...new Set(ofMetric(summary, "rate").map(({ series }) => series))];
   const lines = chosen.map(({ metric, load, title }) => {

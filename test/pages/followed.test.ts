@@ -19,6 +19,7 @@ const followedWhole = [
 
 const exceptions = {
   "README.md: # Juno": "a list of commands that take minutes; test/e2e runs their verbs in small sizes",
+  "README.md: Performance": "the same; test/bench/pages.test.ts compares their flags with the pictures' runs",
   "docs/clients/deals.md: Two gateways":
     "the test uses the cluster that the same `juno up` has started for another page",
   "docs/getting-started.md: Install": "the paths are placeholders; npm-versions.test.ts fills them in",
