@@ -166,13 +166,17 @@ function conditionSentences(file: RunFile): string[] {
   if (syncMs !== undefined)
     sentences.push(`The quickest sync on ${storage} took less than ${Math.floor(syncMs) + 1} ms.`);
   if (clusters.length === 0) return sentences;
+  const leaders =
+    changes === 0
+      ? "No leader changed during a measurement."
+      : `The leader changed ${changes === 1 ? "once" : `${changes} times`}.`;
+  // `recovery` replaces a leader in each run, and `hosts` has a block for its changes.
+  const isReported = ["recovery", "hosts"].includes(file.benchmark);
   return [
     ...sentences,
     `The nodes had the layout ${new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts)}.`,
     `The clusters had a \`timeoutScale\` of ${scale}.`,
-    changes === 0
-      ? "No leader changed during a measurement."
-      : `The leader changed ${changes === 1 ? "once" : `${changes} times`}.`,
+    ...(isReported ? [] : [leaders]),
   ];
 }
 
