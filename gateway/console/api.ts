@@ -34,7 +34,7 @@ type Search = Readonly<Record<string, unknown>>;
 export type Api = {
   readonly ledger: HttpLedger;
   readonly cluster: () => Promise<ClusterAnswer>;
-  readonly flood: (count: number, batched: boolean) => AsyncGenerator<FloodEvent, void, undefined>;
+  readonly flood: (count: number, batched: boolean, signal: AbortSignal) => AsyncGenerator<FloodEvent, void, undefined>;
   readonly modules: () => Promise<readonly ModuleSummary[]>;
   readonly module: (path: string) => Promise<PublishedModule>;
   /** The types of these modules, as of their newest versions. */
@@ -95,8 +95,8 @@ export function openApi(token: string | undefined): Api {
         return ledger.entries(Number(error.problem.first), ...rest);
       }),
     cluster: () => gateway.json("/v1/cluster"),
-    flood: async function* (count, batched) {
-      const { body } = await gateway.request("/v1/flood", { method: "POST", body: { count, batched } });
+    flood: async function* (count, batched, signal) {
+      const { body } = await gateway.request("/v1/flood", { method: "POST", body: { count, batched }, signal });
       for await (const [name, data] of eventsOf(body)) yield { [name]: JSON.parse(data) };
     },
     modules: async () => (await gateway.json<{ modules: ModuleSummary[] }>("/v1/modules")).modules,

@@ -7,6 +7,7 @@ import { type History, type Mark, shownSeconds } from "./history.ts";
 import { type Look, Plot } from "./plot.ts";
 
 const markRowPx = 15;
+const markRows = 2;
 
 export function Chart({ history }: { readonly history: History }): ComponentChild {
   const marks = useRef<readonly Mark[]>([]);
@@ -28,7 +29,7 @@ function optionsOf(
   marks: () => readonly Mark[],
 ): Omit<uPlot.Options, "width" | "height"> {
   return {
-    padding: [2 * markRowPx, 12, 0, 0],
+    padding: [markRows * markRowPx, 12, 0, 0],
     scales: {
       x: { range: () => [Date.now() / 1000 - shownSeconds, Date.now() / 1000] },
       y: { range: (_, __, highest) => [0, Math.max(10, (highest ?? 0) * 1.15)] },
@@ -52,11 +53,11 @@ function optionsOf(
   };
 }
 
-/** Labels stand above the curve; one that would overlap another goes into the next row. */
+/** Labels stand above the curve; one that would overlap another goes into the next row. Without a free row, a mark has only its line. */
 function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) => string): void {
   const { ctx, bbox } = plot;
   const ratio = devicePixelRatio;
-  const rowEnds: number[] = [];
+  const rowEnds = Array<number>(markRows).fill(Number.NEGATIVE_INFINITY);
   ctx.save();
   ctx.font = `600 ${11 * ratio}px system-ui, sans-serif`;
   ctx.textBaseline = "top";
@@ -67,10 +68,8 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) =
     const width = ctx.measureText(text).width + 10 * ratio;
     const isNearEdge = x + width > bbox.left + bbox.width;
     const start = isNearEdge ? x - width + 6 * ratio : x + 4 * ratio;
-    const free = rowEnds.findIndex((end) => end < start);
-    const row = free < 0 ? rowEnds.length : free;
-    rowEnds[row] = start + width;
-    const top = bbox.top + ((row % 2) - 2) * markRowPx * ratio;
+    const row = rowEnds.findIndex((end) => end < start);
+    const top = row < 0 ? bbox.top : bbox.top + (row - markRows) * markRowPx * ratio;
     ctx.strokeStyle = ctx.fillStyle = colour(kind === "bad" ? "--bad" : "--gold");
     ctx.setLineDash(kind === "bad" ? [] : [4 * ratio, 3 * ratio]);
     ctx.lineWidth = ratio;
@@ -78,6 +77,8 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) =
     ctx.moveTo(x, top);
     ctx.lineTo(x, bbox.top + bbox.height);
     ctx.stroke();
+    if (row < 0) continue;
+    rowEnds[row] = start + width;
     ctx.fillText(text, start, top);
   }
   ctx.restore();

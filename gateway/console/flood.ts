@@ -1,11 +1,13 @@
 /** Sends thousands of transfers at once, to show what the cluster can do. */
 import { type ComponentChild, h } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { Account } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
 import { count, latency, messageOf } from "./format.ts";
 
-const sizes = [1000, 5000] as const;
+/** The last one is the gateway's limit. It lasts long enough to kill a leader by hand. */
+const sizes = [1000, 5000, 1_000_000] as const;
+const funds = 100 * sizes[2];
 
 type Progress = { readonly done: number; readonly count: number };
 type Report = {
@@ -27,6 +29,7 @@ export type FloodEvent = {
 type State =
   | { readonly kind: "idle" | "preparing" }
   | { readonly kind: "running"; readonly progress: Progress }
+  | { readonly kind: "stopped"; readonly done: number }
   | { readonly kind: "done"; readonly report: Report }
   | { readonly kind: "failed"; readonly text: string };
 
@@ -38,12 +41,16 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
   const isRunning = state.kind === "running";
   const [isPrepared, setPrepared] = useState(false);
   const isFunded = accounts === undefined ? isPrepared : areFunded(accounts);
+  const running = useRef<AbortController>(null);
+  const stop = (): void => running.current?.abort();
+  // Another view has no button to stop the flood.
+  useEffect(() => stop, []);
 
   async function prepare(): Promise<void> {
     const missing = ["Acct1", "Acct2"].filter((name) => accounts?.some((one) => one.name === name) !== true);
     setState({ kind: "preparing" });
     try {
-      await api.ledger.batch([...missing.map((name) => `CreateAccount ${name}`), "AdjustAccount Acct1 1000000%1"]);
+      await api.ledger.batch([...missing.map((name) => `CreateAccount ${name}`), `AdjustAccount Acct1 ${funds}%1`]);
       setPrepared(true);
       setState({ kind: "idle" });
     } catch (error) {
@@ -54,16 +61,26 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
 
   async function run(size: number): Promise<void> {
     setState({ kind: "running", progress: { done: 0, count: size } });
+    running.current = new AbortController();
+    const { signal } = running.current;
+    let done = 0;
     try {
-      for await (const { progress, report, failure } of api.flood(size, batched)) {
+      for await (const { progress, report, failure } of api.flood(size, batched, signal)) {
         if (failure !== undefined) throw new Error(failure.reason);
+        done = progress?.done ?? done;
         if (progress !== undefined) setState({ kind: "running", progress });
         if (report !== undefined) setState({ kind: "done", report });
       }
     } catch (error) {
-      setState({ kind: "failed", text: messageOf(error) });
+      setState(signal.aborted ? { kind: "stopped", done } : { kind: "failed", text: messageOf(error) });
     }
     onDone();
+  }
+
+  function buttons(): ComponentChild {
+    if (isRunning) return button("Stop the flood", false, stop);
+    if (!isFunded) return button("Prepare Acct1 and Acct2", state.kind === "preparing", () => void prepare());
+    return sizes.map((size) => button(`Flood ${count(size)}`, false, () => void run(size)));
   }
 
   return h(
@@ -76,13 +93,7 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
       "Moves 1 from Acct1 to Acct2, thousands of times. The transfers stay in the log. Before real use: ",
       h("code", null, "juno demo off"),
     ),
-    h(
-      "div",
-      { class: "flood-buttons" },
-      isFunded
-        ? sizes.map((size) => button(`Flood ${count(size)}`, isRunning, () => void run(size)))
-        : button("Prepare Acct1 and Acct2", state.kind === "preparing", () => void prepare()),
-    ),
+    h("div", { class: "flood-buttons" }, buttons()),
     h(
       "fieldset",
       { class: "choice", disabled: isRunning },
@@ -108,7 +119,7 @@ function areFunded(accounts: readonly Account[]): boolean {
       const [above = 0, below = 1] = one.balance.split("%").map(Number);
       return one.name === name && above / below >= least;
     });
-  return holds("Acct1", sizes[1]) && holds("Acct2", 0);
+  return holds("Acct1", sizes[2]) && holds("Acct2", 0);
 }
 
 function shown(state: State): ComponentChild {
@@ -119,6 +130,12 @@ function shown(state: State): ComponentChild {
       const { done, count: total } = state.progress;
       return [bar(done, total), h("p", { class: "flood-now" }, `${count(done)} of ${count(total)}`)];
     }
+    case "stopped":
+      return h(
+        "p",
+        { class: "flood-now" },
+        `Stopped after ${count(state.done)} results. Transfers in flight may still take effect.`,
+      );
     case "done":
       return reportOf(state.report);
     default:

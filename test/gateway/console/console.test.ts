@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import type { Browser, Page } from "playwright-core";
 import { openClientOf } from "../../../client/open-client.ts";
@@ -69,7 +70,7 @@ run("shows four nodes, one of them as the leader", async (t) => {
 
 run("sends a typed command, and a flood, which draws the curve", async (t) => {
   await page.getByRole("button", { name: "Prepare Acct1 and Acct2" }).click();
-  await page.getByRole("button", { name: "Flood 1,000" }).click();
+  await page.getByRole("button", { name: "Flood 1,000", exact: true }).click();
   await page.locator(".flood-report").waitFor();
   await page.locator('.chart[aria-label*="at most "]:not([aria-label$="at most 0"])').waitFor();
   await page.getByLabel("Command", { exact: true }).fill("transfer(Acct1->Acct2, 1%1)");
@@ -169,6 +170,57 @@ run("a page of another origin learns why it is refused", async (t) => {
     .catch(({ code, effect, message }) => [code, effect, message].join())`;
   t.regex(await other.evaluate<string>(program), /^foreign,never,.*add it to origins/);
   await other.close();
+});
+
+run("the long flood outlasts the kill of its leader, and ends with its button", async (t) => {
+  await page.goto(`${url}/#/cluster`);
+  await page.getByText("All nodes work").waitFor();
+  await page.getByRole("button", { name: "Flood 1,000,000" }).click();
+  const done = async () => Number(await page.locator(".flood progress").getAttribute("value"));
+  await eventually("the first results", async () => (await done()) > 0 || undefined);
+  const leader = await page.locator(".node-leader h3").first().innerText();
+  process.kill(Number(readFileSync(join(dir, leader, "data", "node.pid"), "utf8")), "SIGKILL");
+  await page.locator(".node-leader").filter({ hasNotText: leader }).waitFor();
+  const before = await done();
+  await eventually("results under the next leader", async () => (await done()) > before || undefined);
+  await page.getByRole("button", { name: "Stop the flood" }).click();
+  t.regex(await page.locator(".flood-now", { hasText: "Stopped" }).innerText(), /^Stopped after [1-9][\d,]* results/);
+  const balance = async () => (await openLedger(url).send("ObserveAccount Acct2")).text;
+  await eventually("the end of the transfers", async () => {
+    const first = await balance();
+    await sleep(300);
+    return first === (await balance()) || undefined;
+  });
+});
+
+run("labels of failures that follow each other closely do not overprint", async (t) => {
+  const other = await browser.newPage({ viewport: { width: 1200, height: 800 } });
+  t.teardown(() => other.close());
+  // Every node seems to have another process in each answer.
+  let answers = 0;
+  await other.route("**/v1/cluster", async (route) => {
+    const text = await (await route.fetch()).text();
+    answers++;
+    await route.fulfill({ contentType: "application/json", body: text.replaceAll(/"pid": ?\d+/g, `"pid":${answers}`) });
+  });
+  await other.addInitScript(`{
+    const context = CanvasRenderingContext2D.prototype;
+    const { fillText, clearRect } = context;
+    context.clearRect = function (...args) { window.labels = []; clearRect.apply(this, args); };
+    context.fillText = function (text, x, y) {
+      if (/ (down|leads)$/.test(text)) window.labels.push({ x, y, end: x + this.measureText(text).width });
+      fillText.call(this, text, x, y);
+    };
+  }`);
+  await other.goto(url);
+  await eventually("several failures", async () => answers > 3 || undefined);
+  const labels = await other.evaluate<{ x: number; y: number; end: number }[]>("window.labels");
+  await other.unrouteAll({ behavior: "ignoreErrors" });
+  t.is(new Set(labels.map(({ y }) => y)).size, 2);
+  t.deepEqual(
+    labels.filter((a) => labels.some((b) => a !== b && a.y === b.y && a.x < b.end && b.x < a.end)),
+    [],
+  );
 });
 
 run("fits on a phone, and the browser logs no error", async (t) => {
