@@ -100,6 +100,7 @@ export function runBenchmark<Flags extends CommonFlags>(
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
     const regions = regionsOf(flags);
+    for (const warning of regions?.warnings ?? []) session.say(`Warning: ${warning}`);
     if (flags.hosts !== undefined && flags.fault !== undefined)
       throw new Error("faulty members run on this machine only; leave out --fault or --hosts");
     const own = {

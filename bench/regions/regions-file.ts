@@ -14,6 +14,9 @@ const roundTripMsMax = 2000;
 const namePattern = /^\p{L}[\p{L}\p{M}\p{N} ._-]{0,31}$/u;
 /** A misspelt name lacks a pair with every other region. */
 const flawsMax = 10;
+/** Pings from the two ends differ a little. A difference above both limits is more likely a typing error. */
+const apartMsMax = 5;
+const apartShareMax = 0.1;
 
 /** `path` has the keys that lead to the mistake. */
 type Flaw = { readonly path: readonly string[]; readonly reason: string };
@@ -40,9 +43,35 @@ export function parseRegions(file: string, text: string): Checked<Regions> {
   const flaws = shapeFlaws.length > 0 ? shapeFlaws : flawsOfPairs(root.value, mentions);
   const lines = flaws.slice(0, flawsMax).map(({ path, reason }) => `${file}:${lineOf(text, path)}: ${reason}`);
   if (lines.length > 0) return { ok: false, reason: lines.join("\n") };
-  const given = (from: string, to: string): unknown => valueAt(root.value, [section, from, to]);
-  const roundTripMs = names.map((from) => names.map((to) => Number(given(from, to) ?? given(to, from) ?? 0)));
-  return { ok: true, value: { names, roundTripMs } };
+  const roundTripMs = names.map((from) => names.map((to) => meanOf(givenMs(root.value, from, to))));
+  const warnings = farApart(root.value, names).map(({ path, reason }) => `${file}:${lineOf(text, path)}: ${reason}`);
+  return { ok: true, value: { names, roundTripMs, ...(warnings.length > 0 && { warnings }) } };
+}
+
+/** The round trips that the file gives for a pair: none, one, or one for each direction. */
+function givenMs(root: Table, from: string, to: string): number[] {
+  return [valueAt(root, [section, from, to]), valueAt(root, [section, to, from])].filter(
+    (ms) => typeof ms === "number",
+  );
+}
+
+/** Rounded to microseconds, so that run files show 130.9 and not 130.89999999999998. */
+function meanOf(timesMs: readonly number[]): number {
+  const [there = 0, back = there] = timesMs;
+  return there === back ? there : Math.round(500 * (there + back)) / 1000;
+}
+
+function farApart(root: Table, names: readonly string[]): Flaw[] {
+  const flaws: Flaw[] = [];
+  for (const [place, to] of names.entries()) {
+    for (const from of names.slice(0, place)) {
+      const [there = 0, back = there] = givenMs(root, from, to);
+      if (Math.abs(there - back) <= Math.max(apartMsMax, apartShareMax * Math.max(there, back))) continue;
+      const reason = `${to} to ${from} is ${back} ms, but ${from} to ${to} is ${there} ms; the run takes their mean, ${meanOf([there, back])} ms`;
+      flaws.push({ path: [section, to, from], reason });
+    }
+  }
+  return flaws.slice(0, flawsMax);
 }
 
 /** The path of each region's first mention, in their order. */
@@ -81,15 +110,9 @@ function flawsOfPairs(root: Table, mentions: Mentions): Flaw[] {
   const flaws: Flaw[] = [];
   for (const [place, [to, mention]] of [...mentions].entries()) {
     for (const from of [...mentions.keys()].slice(0, place)) {
-      const there = valueAt(root, [section, from, to]);
-      const back = valueAt(root, [section, to, from]);
-      if (there === undefined && back === undefined) {
-        const reason = `the round trip between ${from} and ${to} is missing; add it, or correct a name`;
-        flaws.push({ path: valueAt(root, [section, from]) === undefined ? mention : [section, from], reason });
-      } else if (there !== undefined && back !== undefined && there !== back) {
-        const reason = `${to} to ${from} is ${back} ms, but ${from} to ${to} is ${there} ms; give each pair once`;
-        flaws.push({ path: [section, to, from], reason });
-      }
+      if (givenMs(root, from, to).length > 0) continue;
+      const reason = `the round trip between ${from} and ${to} is missing; add it, or correct a name`;
+      flaws.push({ path: valueAt(root, [section, from]) === undefined ? mention : [section, from], reason });
     }
   }
   return flaws;

@@ -5,6 +5,8 @@ export type Regions = {
   readonly names: readonly string[];
   /** A symmetric matrix in the order of `names`. */
   readonly roundTripMs: readonly (readonly number[])[];
+  /** About the file that they came from. */
+  readonly warnings?: readonly string[];
 };
 
 /** `--delay` is one region, in which every connection takes that time one way. */

@@ -32,10 +32,28 @@ test("regions have the order of their first mention, and a pair stands in either
   t.is(mustHave(readRegionsFile("examples/regions/continents.toml")).names.length, 5);
 });
 
+test("a pair that is measured from both ends gets the mean, and a warning if the two are far apart", (t) => {
+  const both = (there: number, back: number) =>
+    mustHave(parsed(`lisbon = { denver = ${there} }`, `denver = { lisbon = ${back} }`));
+  t.deepEqual(both(131.2, 130.6), {
+    names: ["lisbon", "denver"],
+    roundTripMs: [
+      [0, 130.9],
+      [130.9, 0],
+    ],
+  });
+  t.deepEqual(both(131, 13).warnings, [
+    "r.toml:3: denver to lisbon is 13 ms, but lisbon to denver is 131 ms; the run takes their mean, 72 ms",
+  ]);
+  t.deepEqual(
+    [both(0, 5), both(0, 5.1), both(200, 180), both(179, 200)].map(({ warnings }) => warnings !== undefined),
+    [false, true, false, true],
+  );
+});
+
 test("a mistake is refused with its line", (t) => {
   for (const [lines, reason] of [
     [["a = { b = 1, c = 2 }", "", "b = {}"], /^r.toml:4: the round trip between b and c is missing/],
-    [["a = { b = 1 }", "# b", "b.a = 2"], /^r.toml:4: b to a is 2 ms, but a to b is 1 ms/],
     [["[roundTripMs.a]", "b = 1", "c = -1"], /^r.toml:4: a to c must be a number/],
     [["a.b = 2001", "a.c = nan", 'a.d = "9"'], /^r.toml:2: .*\nr.toml:3: .*\nr.toml:4: .* from 0 to 2000$/],
     [['a.b = "90"'], /^r.toml:2: a to b must be an unquoted number/],
