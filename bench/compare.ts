@@ -6,6 +6,7 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
+import { withSameNames } from "./faults/kill-figures.ts";
 import { commitText, placementOf } from "./harness/setup.ts";
 import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
@@ -106,7 +107,8 @@ export function compareSummaries(before: readonly Summary[], after: readonly Sum
 }
 
 export function renderComparison(before: RunFile, after: RunFile): string {
-  const compared = compareSummaries(before.summary, after.summary);
+  const summaryOf = (run: RunFile): readonly Summary[] => withSameNames(run, [before, after]).summary;
+  const compared = compareSummaries(summaryOf(before), summaryOf(after));
   const lines = compared.map(({ before: a, after: b, ratio, apart }) => [
     titleOf(a),
     shown(a.median),

@@ -9,6 +9,7 @@ import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
 import { readRun, runFilesAt } from "./compare.ts";
 import { coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { withSameNames } from "./faults/kill-figures.ts";
 import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
@@ -160,7 +161,8 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
   if (new Set(runs.map((run) => hasShares(run.summary))).size > 1)
     throw new Error("floods with and without --fault have different pictures; plot them separately");
   const { nodes, pictures, headline, shownSummary } = reportOf(first);
-  const summary = runs.flatMap((run, i) =>
+  const named = runs.map((run) => withSameNames(run, runs));
+  const summary = named.flatMap((run, i) =>
     (shownSummary?.(run.summary) ?? run.summary).map((one) => ({
       ...one,
       series: labelled(at(labels, i), one.series),

@@ -1,12 +1,11 @@
 /** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FaultKind, type Moment, momentMetrics, victimMetric } from "./faults/fault.ts";
+import { type FaultKind, type Moment, momentMetrics, othersMetric, victimMetric } from "./faults/fault.ts";
 import { faultKinds } from "./faults/fault-kinds.ts";
 import {
   type BegunFault,
   type EndedFault,
-  type Figure,
   requireTolerance,
   requireWholeLog,
   startFaultyCluster,
@@ -21,7 +20,7 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { inTurns } from "./harness/take-turns.ts";
 import { type WarmUp, warmUp } from "./harness/warm-up.ts";
 import { demoOf } from "./harness/workloads.ts";
-import { openLoopFigures } from "./regions/region-figures.ts";
+import { type Figure, openLoopFigures } from "./regions/region-figures.ts";
 import { advisedScale } from "./regions/regions.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -46,8 +45,6 @@ const drainSeconds = 20;
 const secondsAfterGradual = 12;
 /** The picture shows at least so much of the time after the cluster has reacted. */
 const afterSettlingMs = 1000;
-/** In these faults, the leader only stops. They get no audit, so they also run with a pruned log. */
-const stoppingFaults: readonly Fault[] = ["kill", "freeze", "slow"];
 const waitMetric = "longest wait of a command";
 const victimSeries = "censored client";
 const warmUpFloods = [{ batched: false, open: 256 }];
@@ -113,7 +110,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const notes: string[] = [];
   const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
   await inTurns(variants, runs, session, async ({ name, fault }, run) => {
-    const plan: FaultPlan = { ...flags, ...times, name, extent, kind: faultKinds[fault], hasAudit: isAudited(fault) };
+    const plan: FaultPlan = { ...flags, ...times, name, extent, kind: faultKinds[fault] };
     const { loop, faultMs, ended, regional } = await loadWithFault(plan, session);
     const recovery = recoveryOf(loop.answers, faultMs);
     if (recovery === undefined) throw new Error(`run ${run}: no command was due after the fault; use a higher --rate`);
@@ -127,12 +124,13 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     const own = isOfLeader
       ? gapFigures(recovery, isKillOnly ? "kill" : "fault")
       : [rateFigure(loop, faultMs, times.secondsAfter)];
-    const figures: Figure[] = [...own, [waitMetric, "ms", recovery.longestMs], ...ended.figures, ...regional];
+    const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
+    const others: Figure[] = ended.victim === undefined ? [] : [[othersMetric, "ms", recovery.longestMs]];
+    const figures: Figure[] = [...own, [waitMetric, "ms", longestMs], ...others, ...ended.figures, ...regional];
     for (const [metric, unit, value] of figures)
       rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
     if (fault === "slow" && ended.moments.replaced === undefined)
       notes.push(`in run ${run}, the slow leader was not replaced while the load lasted, so the run has no such time.`);
-    const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
     const result = isAudited(fault) ? `longest wait ${timeText(longestMs)}` : `gap ${Math.round(recovery.gapMs)} ms`;
     session.say(`${labelled(`run ${run} of ${runs}`, name)}: ${result}`);
   });
@@ -140,7 +138,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
 }
 
 function isAudited(fault: Fault): boolean {
-  return !stoppingFaults.includes(fault);
+  return !faultKinds[fault].onlyStops;
 }
 
 function gapFigures({ gapMs, silenceMs, caught }: Recovery, event: string): Figure[] {
@@ -164,7 +162,6 @@ function victimRows({ victim, beganAt }: EndedFault, run: number): Row[] {
 
 type FaultPlan = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
   readonly kind: FaultKind;
-  readonly hasAudit?: boolean;
   readonly secondsBefore: number;
   readonly secondsAfter: number;
   readonly name?: string;
@@ -193,7 +190,6 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
   const { cluster } = faulty;
   const { driver, signal } = cluster;
   if (driver === undefined) throw new Error("assert: the clients run on this thread");
-  const record = session.journal.clusters.at(-1);
   await warmUp(cluster, { name, floods: warmUpFloods, extent }, session);
   const { begin, audit } = await faulty.prepareRun();
   const leader = await cluster.leader();
@@ -202,8 +198,7 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
   const inject = async (): Promise<BegunFault> => {
     try {
       // After the fault, the leader's processor time cannot be read.
-      const otherPrograms = await otherProgramsDuring(cluster, secondsBefore);
-      if (record !== undefined) record.otherPrograms = otherPrograms;
+      cluster.record.otherPrograms = await otherProgramsDuring(cluster, secondsBefore);
       const begun = await begin();
       const plannedEnd = begun.at + secondsAfter * 1000;
       loadEnd = () =>
@@ -227,7 +222,7 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
   ]);
   if (loop.answers.length < loop.sent) throw new Error(errorOf(loop, scale * drainSeconds));
   const ended = await fault.end();
-  if (plan.hasAudit) await audit(loop.sent, ended);
+  if (!kind.onlyStops) await audit(loop.sent, ended);
   const faultMs = ended.beganAt - loop.startedAt;
   const calm = loop.answers.filter(({ answeredMs }) => answeredMs < faultMs);
   return { loop, faultMs, ended, regional: regions ? openLoopFigures(regions, calm, { rate, nodes, leader }) : [] };
@@ -320,6 +315,7 @@ function pictures(file: RunFile): Picture[] {
   const panels = waits.map(({ series, median }): Panel => {
     const rows = latencies.filter((row) => row.series.startsWith(series));
     const own = summary.filter((figure) => figure.series === series);
+    // In run files of version 0.8, the longest wait leaves out the censored client.
     const longestMs = Math.max(median, ofMetric(own, victimMetric)[0]?.median ?? 0);
     const lineOf = (row: Row): string =>
       labelled(`run ${row.run}`, row.series.endsWith(victimSeries) ? victimSeries : "");

@@ -1,8 +1,13 @@
-/** The checks after a fault: the honest nodes have the same log, and it has each answered command once. */
+/** The checks after a fault: the honest nodes have the same log and state, and the log has each answered command once. */
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { stateFaults } from "../../cluster/http/readiness.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import type { BenchCluster } from "../harness/bench-cluster.ts";
+import { readStatus } from "../../cluster/status/read-status.ts";
+import { contradictions } from "../../cluster/status/status-table.ts";
+import { type BenchCluster, mustHave } from "../harness/bench-cluster.ts";
 import type { Logged } from "../harness/machine.ts";
+import { unlessAborted } from "../harness/unless-aborted.ts";
 import { at } from "../harness/workloads.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
 import { countText, namesText } from "./story-words.ts";
@@ -10,8 +15,6 @@ import { countText, namesText } from "./story-words.ts";
 const agreeWithinMs = 60_000;
 
 export type Expected = {
-  /** The node whose log does not count. */
-  readonly culprit: number | undefined;
   /** The clients of the load, which are the first ones. */
   readonly keys: number;
   /** They got answers to `answered` commands after this log index. */
@@ -19,12 +22,12 @@ export type Expected = {
   readonly answered: number;
 };
 
-/** Stops one node. Returns sentences that say what was checked, and the entries of the spare clients. */
+/** Gets the nodes that `untilAgreed` has returned, and stops one. Returns sentences that say what was checked, and the entries of the spare clients. */
 export async function auditLogs(
   cluster: BenchCluster,
-  { culprit, keys, after, answered }: Expected,
+  honest: readonly NodeStatus[],
+  { keys, after, answered }: Expected,
 ): Promise<{ readonly lines: string[]; readonly spares: Logged[] }> {
-  const honest = await untilAgreed(cluster, culprit);
   // Equal chain hashes mean equal logs, so one audit covers them all. A node that restarted has lost its counters,
   // and stopping the leader would count as a further change of the leader.
   const audited = honest
@@ -34,7 +37,8 @@ export async function auditLogs(
   checkCounts({ keys, answered }, clients, audited);
   const lines = [
     `Audit: ${namesText(honest)} have the same log of ${countText(audited.commitIndex)} entries, and all its signatures are valid.`,
-    `The load got ${countText(answered)} answers, and exactly as many of its commands took effect.`,
+    `They also have the same state, with the hash ${audited.stateHash.slice(0, 8)}.`,
+    `The load got ${countText(answered)} answers, and the log has exactly as many of its commands, not counting copies.`,
   ];
   return { lines, spares: clients.slice(keys) };
 }
@@ -54,28 +58,36 @@ export function checkCounts(
     throw new Error(`the audit found commands doubled: ${name} skipped only ${skipped} of ${copies} copies in its log`);
 }
 
-export function requireEachOnce(answered: number, applied: number): void {
-  if (applied === answered) return;
-  const flaw = applied < answered ? "missing" : "doubled";
-  throw new Error(`the audit found commands ${flaw}: ${answered} were answered, but ${applied} took effect`);
+export function requireEachOnce(answered: number, logged: number): void {
+  if (logged === answered) return;
+  const flaw = logged < answered ? "missing" : "doubled";
+  throw new Error(`the audit found commands ${flaw}: ${answered} were answered, but the log has ${logged}`);
 }
 
-type LogEnd = Pick<NodeStatus, "name" | "commitIndex" | "appliedIndex" | "logHash">;
-
-/** False while some nodes are behind. Throws if two have committed different logs of the same length. */
-export function haveSameLog(nodes: readonly LogEnd[]): boolean {
-  for (const [index, level] of Map.groupBy(nodes, ({ commitIndex }) => commitIndex))
-    if (new Set(level.map(({ logHash }) => logHash)).size > 1)
-      throw new Error(`the audit found that the logs of ${namesText(level)} differ at index ${index}`);
+/** False while some nodes are behind. Throws for the differences of logs and states that `juno status` reports. */
+export function haveSameEnd(nodes: readonly NodeStatus[]): boolean {
+  const differences = contradictions(nodes.map((status) => ({ name: status.name, status })));
+  const faults = nodes.flatMap((node) => stateFaults(node).map(({ detail }) => `${node.name}: ${detail}`));
+  const flaw = differences[0] ?? faults[0];
+  if (flaw !== undefined) throw new Error(`the audit found that the honest nodes disagree: ${flaw}`);
   const end = at(nodes, 0).commitIndex;
   return nodes.every(({ commitIndex, appliedIndex }) => commitIndex === end && appliedIndex === end);
 }
 
-async function untilAgreed(cluster: BenchCluster, culprit: number | undefined): Promise<NodeStatus[]> {
+/** Only a full status has the hash of the state, which may take seconds to compute. */
+async function fullStatus({ layout, signal }: BenchCluster, name: string): Promise<NodeStatus> {
+  return mustHave(await unlessAborted(readStatus(join(layout.dir, name, "data"), agreeWithinMs), signal));
+}
+
+/** Waits until all running nodes but the culprit have the same log and state, and returns their statuses. */
+export async function untilAgreed(cluster: BenchCluster, culprit: number | undefined): Promise<NodeStatus[]> {
   const deadline = performance.now() + agreeWithinMs;
   while (performance.now() < deadline) {
     const honest = (await freshStatuses(cluster)).filter(({ id }) => id !== culprit);
-    if (haveSameLog(honest)) return honest;
+    if (haveSameEnd(honest)) {
+      const hashed = await Promise.all(honest.map(({ name }) => fullStatus(cluster, name)));
+      if (haveSameEnd(hashed) && hashed.every(({ stateHash }) => stateHash !== "")) return hashed;
+    }
     await sleep(100, undefined, { signal: cluster.signal });
   }
   throw new Error(`the honest nodes did not reach the same log index within ${agreeWithinMs / 1000} s`);

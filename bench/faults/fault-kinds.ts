@@ -5,14 +5,15 @@ import { censor, equivocate, forge } from "./leader-lies.ts";
 import { noisyClients, noisyValidator, prepareNoisyClients } from "./noisy-members.ts";
 import { freezeLeader, killLeader, restartFollower, slowLeader } from "./process-faults.ts";
 
+const stopping = { culprit: "leader", onlyStops: true } as const;
 const lying = { culprit: "leader", program: "relays", spareClients: 1 } as const;
 
 export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
-  kill: { title: "The leader is killed", culprit: "leader", begin: killLeader },
-  freeze: { title: "The leader freezes", culprit: "leader", begin: freezeLeader },
+  kill: { title: "The leader is killed", ...stopping, begin: killLeader },
+  freeze: { title: "The leader freezes", ...stopping, begin: freezeLeader },
   slow: {
     title: "The leader runs for only a tenth of the time",
-    culprit: "leader",
+    ...stopping,
     isGradual: true,
     begin: slowLeader,
   },

@@ -18,6 +18,8 @@ export type FaultKind = {
   readonly needsDemo?: true;
   /** The cluster goes on committing, so the fault takes longer to show. */
   readonly isGradual?: true;
+  /** The leader only stops. `recovery` does not audit these faults, so they also run with a pruned log. */
+  readonly onlyStops?: true;
   /** Runs before the warm-up. */
   readonly prepare?: (stage: Stage) => Promise<void>;
   readonly begin: (scene: Scene) => Promise<RunningFault>;
@@ -29,6 +31,8 @@ export type Stage = {
   readonly program: CallThread<FaultyCalls>;
   /** The id of the first spare client. */
   readonly spare: number;
+  /** The longest round trip that relays add between two nodes. */
+  readonly roundTripMsMax: number;
   /** Is disposed before the cluster stops. */
   readonly cleaning: AsyncDisposableStack;
 };
@@ -60,6 +64,7 @@ export const momentMetrics = {
 export type Moment = keyof typeof momentMetrics;
 
 export const victimMetric = "longest wait of the censored client";
+export const othersMetric = "longest wait of the other clients";
 export const programMetric = "CPU of the faulty program";
 
 export type FaultReport = {

@@ -16,7 +16,9 @@ import type { Session } from "../harness/session.ts";
 import { startVariant, type Use, type Variant, type VariantCluster } from "../harness/sweep.ts";
 import { at } from "../harness/workloads.ts";
 import { rerouteLinks } from "../links/reroute-links.ts";
-import { auditLogs } from "./audit-logs.ts";
+import type { Figure } from "../regions/region-figures.ts";
+import { auditLogs, untilAgreed } from "./audit-logs.ts";
+import { checkGrowth, readBalance } from "./demo-balance.ts";
 import {
   type FaultKind,
   type FaultReport,
@@ -32,7 +34,6 @@ import { timeText } from "./story-words.ts";
 
 const unscaledSettleMsMax = 60_000;
 
-export type Figure = readonly [metric: string, unit: string, value: number];
 export type EndedFault = FaultReport & { readonly culprit: number | undefined; readonly figures: readonly Figure[] };
 export type BegunFault = {
   /** On the clock of `performance.now`. */
@@ -80,32 +81,43 @@ export async function startFaultyCluster(
     const relayed = { nodes: layout.nodes, clients: layout.clients.slice(keys) };
     await rerouteLinks(relayed, (_, { id, url }) => program((calls) => calls.openRelay(id, url)));
   };
-  const faulty = { spareClients: kind.spareClients ?? 0, prepare };
+  const { spareClients = 0 } = kind;
+  // One more client, the last, reads the demo's balance.
+  const faulty = { spareClients: spareClients + 1, prepare };
   const cluster = starting.use(await startVariant(variant, { ...use, faulty }, session));
-  const record = session.journal.clusters.at(-1);
-  const stage: Stage = { cluster, program, spare: keys, cleaning: starting.use(new AsyncDisposableStack()) };
+  const { record } = cluster;
+  const roundTripMsMax = Math.max(2 * (variant.delay ?? 0), ...(use.workload.regions?.roundTripMs.flat() ?? []));
+  const cleaning = starting.use(new AsyncDisposableStack());
+  const stage: Stage = { cluster, program, spare: keys, roundTripMsMax, cleaning };
   await kind.prepare?.(stage);
+  const balanceAt = (index: number): Promise<number> => readBalance({ cluster, spare: keys + spareClients }, index);
   const prepareRun = async (): Promise<FaultRun> => {
     if (kind.program) await program(async (calls) => calls.readKeys(await cluster.leader()));
     const after = Math.max(...(await freshStatuses(cluster)).map(({ commitIndex }) => commitIndex));
+    const balanceBefore = use.workload.name === "demo" ? await balanceAt(after) : undefined;
     const audit: FaultRun["audit"] = async (answered, { culprit, lines, checkLog }) => {
-      session.say("Auditing the honest nodes' logs.");
-      const audited = await auditLogs(cluster, { culprit, keys, after, answered });
-      const story = { title: kind.title, lines: [...lines, ...audited.lines, ...(checkLog?.(audited.spares) ?? [])] };
-      if (record !== undefined) record.story = story;
+      session.say("Auditing the honest nodes' logs and states.");
+      const honest = await untilAgreed(cluster, culprit);
+      // Before the audit stops a node.
+      const growth =
+        balanceBefore === undefined ? undefined : (await balanceAt(at(honest, 0).appliedIndex)) - balanceBefore;
+      const audited = await auditLogs(cluster, honest, { keys, after, answered });
+      const effects = growth === undefined ? [] : [checkGrowth(answered, growth)];
+      const checked = [...audited.lines, ...effects, ...(checkLog?.(audited.spares) ?? [])];
+      record.story = { title: kind.title, lines: [...lines, ...checked] };
     };
     return { begin: () => beginFault(kind, stage, session), audit };
   };
   const kept = starting.move();
-  const settleMsMax = unscaledSettleMsMax * Math.max(1, record?.timeoutScale ?? 1);
+  const settleMsMax = unscaledSettleMsMax * Math.max(1, record.timeoutScale);
   return { cluster, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
-async function beginFault(kind: FaultKind, stage: Stage, { say, journal }: Session): Promise<BegunFault> {
+async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Promise<BegunFault> {
   const { cluster, program, cleaning } = stage;
   const loadEnd = cleaning.adopt(new AbortController(), (controller) => controller.abort());
   const programMs = async (): Promise<number> => (kind.program ? program((calls) => calls.cpuMs()) : 0);
-  const record = journal.clusters.at(-1);
+  const { record } = cluster;
   const nodesBeforeMs = await cluster.cpuMs();
   const otherProgramsSince = watchOtherPrograms();
   const programBeforeMs = await programMs();
@@ -125,7 +137,7 @@ async function beginFault(kind: FaultKind, stage: Stage, { say, journal }: Sessi
       loadEnd.abort();
       const programShare = ((await programMs()) - programBeforeMs) / (performance.now() - startedAt);
       // The other faults kill or suspend a node, whose processor time then cannot be read.
-      if (kind.program && record !== undefined) {
+      if (kind.program) {
         const share = otherProgramsSince((await cluster.cpuMs()) - nodesBeforeMs);
         record.otherPrograms = Math.max(record.otherPrograms ?? 0, share);
       }

@@ -8,7 +8,7 @@ import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { threadCpuMs } from "../harness/generator.ts";
 import { startSlowLink, tcpTarget } from "../links/slow-link.ts";
-import { largeRepeats, noiseEveryMs, wrongSignatures } from "./client-faults.ts";
+import { largeRepeats, noiseBatchCount, noiseEveryMs, wrongSignatures } from "./client-faults.ts";
 import { createFrameRewriter } from "./frame-rewriter.ts";
 import { createLiar, framesInstead, type Liar, type Lie, type LieRecord } from "./lying-leader.ts";
 import { dialRawClient, type RawClient } from "./raw-client.ts";
@@ -27,10 +27,14 @@ export type FaultyCalls = {
   readonly lieRecord: () => LieRecord | undefined;
   readonly startValidatorNoise: (configFile: string, term: number) => Promise<void>;
   readonly startClientNoise: (configFile: string, kind: keyof typeof clientNoises) => Promise<void>;
+  /** The messages or commands that a noise has sent so far, to all nodes together. */
+  readonly sentBy: (noise: Noise) => number;
   /** Ends all lies and noise. The relays stay. */
   readonly stop: () => Promise<void>;
   readonly cpuMs: () => number;
 };
+
+type Noise = "validator" | keyof typeof clientNoises;
 
 const clientNoises: Readonly<Record<"wrongSignatures" | "largeRepeats", (raw: RawClient) => () => void>> = {
   wrongSignatures,
@@ -40,6 +44,7 @@ const clientNoises: Readonly<Record<"wrongSignatures" | "largeRepeats", (raw: Ra
 const { layout, port }: FaultyBoot = workerData;
 const keys = Promise.withResolvers<ValidatorKeys>();
 const noise = new AsyncDisposableStack();
+const counters = new Map<Noise, () => number>();
 let liar: Liar | undefined;
 
 const calls: FaultyCalls = {
@@ -54,11 +59,15 @@ const calls: FaultyCalls = {
     liar = createLiar(lie, await keys.promise);
   },
   lieRecord: () => liar?.record,
-  startValidatorNoise: async (configFile, term) => startValidatorNoise(configFile, term, await keys.promise, noise),
+  startValidatorNoise: async (configFile, term) => {
+    counters.set("validator", startValidatorNoise(configFile, term, await keys.promise, noise));
+  },
   startClientNoise: async (configFile, kind) => {
     const raw = noise.adopt(await dialRawClient(configFile), ({ close }) => close());
     noise.use(setInterval(clientNoises[kind](raw), noiseEveryMs));
+    counters.set(kind, () => noiseBatchCount * raw.sent());
   },
+  sentBy: (kind) => counters.get(kind)?.() ?? 0,
   stop: () => {
     liar = undefined;
     return noise.disposeAsync();

@@ -13,19 +13,19 @@ import { checkUse, sweepSettings, type VariantCluster, variantsOf } from "../har
 import { connectionsOf, inTurns } from "../harness/take-turns.ts";
 import { warmUp } from "../harness/warm-up.ts";
 import { settingsOf } from "../harness/workloads.ts";
+import type { Figure } from "../regions/region-figures.ts";
 import type { Measured } from "../report/run-file.ts";
-import { labelled } from "../report/series.ts";
+import { labelled, summarize } from "../report/series.ts";
 import { rateBetween, type Total, windowMs, worstRate } from "./answer-rates.ts";
 import { faultKinds } from "./fault-kinds.ts";
 import {
   type EndedFault,
   type FaultyCluster,
-  type Figure,
   requireTolerance,
   requireWholeLog,
   startFaultyCluster,
 } from "./faulty-cluster.ts";
-import { calmMetric, shareMetrics } from "./share-report.ts";
+import { calmMetric, lateChanges, shareMetrics } from "./share-report.ts";
 
 /** Long enough to replace a censoring leader or restart a follower, and to measure the rate afterwards. */
 const faultSeconds = 20;
@@ -105,6 +105,11 @@ export async function floodUnderFaults(
   });
   const notes = [
     "a share is the honest clients' rate with the fault, divided by their rate on the same cluster just before.",
+    ...(faults.includes("censor") ? ["the shares under censor are those of the clients that the leader serves."] : []),
+    ...lateChanges(summarize(rows)).map((sentence) => sentence.replace(/^W/, "w")),
+    ...(runs === 1 && turns.length > 1
+      ? ["a share varies from run to run, so one run cannot rank the faults; use --runs 3 or more."]
+      : []),
   ];
   return { settings, rows, samples, errors: [], notes };
 }

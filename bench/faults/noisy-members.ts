@@ -2,28 +2,28 @@
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { unlessAborted } from "../harness/unless-aborted.ts";
 import { at } from "../harness/workloads.ts";
-import { noiseBatchCount, noiseEveryMs, prepareLargeResult } from "./client-faults.ts";
+import { noiseBatchCount, prepareLargeResult } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene, type Stage } from "./fault.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
 import { connectSpareClient } from "./spare-client.ts";
 import { noEvidenceLine } from "./stored-evidence.ts";
-import { countText } from "./story-words.ts";
-
-const rateText = `up to ${countText((noiseBatchCount * 1000) / noiseEveryMs)}`;
+import { countText, timeText } from "./story-words.ts";
 
 export async function noisyValidator(scene: Scene): Promise<RunningFault> {
   const { cluster, program, follower } = scene;
   await program((calls) => calls.startValidatorNoise(at(cluster.layout.nodes, follower.id).config, follower.term));
   const beganAt = performance.now();
   const end: RunningFault["end"] = async () => {
+    const sent = await program((calls) => calls.sentBy("validator"));
+    const time = timeText(performance.now() - beganAt);
     await program((calls) => calls.stop());
     const surplus = await growthOf(scene, ({ counters }) => counters.receiver?.["messages put off"]);
     // Honest peers exceed their ration too, but only by a few messages.
     if (surplus < noiseBatchCount) throw notHappened(`the nodes counted only ${surplus} surplus messages`);
     const served = await growthOf(scene, ({ counters }) => counters.log?.["chunks served"]);
     const lines = [
-      `The follower ${follower.name} sent each peer ${rateText} useless messages a second: signed timeouts, votes and requests for old entries.`,
-      `The other nodes set ${countText(surplus)} of them aside without checking their signatures, and answered ${countText(served)} requests for entries.`,
+      `In ${time}, the follower ${follower.name} sent ${countText(sent)} useless messages to its peers together: signed timeouts, votes and requests for old entries.`,
+      `Meanwhile the nodes set ${countText(surplus)} messages aside without checking their signatures, and answered ${countText(served)} requests for entries.`,
       noEvidenceLine(scene, "each message is valid on its own"),
     ];
     return { beganAt, moments: {}, lines };
@@ -48,14 +48,16 @@ export async function noisyClients(scene: Scene): Promise<RunningFault> {
     return [];
   };
   const end: RunningFault["end"] = async () => {
+    const forged = await program((calls) => calls.sentBy("wrongSignatures"));
+    const repeated = await program((calls) => calls.sentBy("largeRepeats"));
+    const time = timeText(performance.now() - beganAt);
     await program((calls) => calls.stop());
     const refused = await growthOf(scene, ({ rejects }) => rejects["command with an invalid signature"]);
     if (refused === 0) throw notHappened("no node counted a wrong signature");
-    const dropped = await growthOf(scene, ({ counters }) => counters.applier?.["repeats dropped"]);
     const lines = [
-      `Two clients each sent every node ${rateText} commands a second.`,
-      `Every eighth signature of ${forger.name} was wrong, and ${repeater.name} repeated one command with a large result.`,
-      `The nodes refused ${countText(refused)} wrong signatures, and left ${countText(dropped)} repeats unanswered.`,
+      `In ${time}, ${forger.name} queued ${countText(forged)} commands for the nodes together, every eighth with a wrong signature.`,
+      `The nodes refused ${countText(refused)} wrong signatures.`,
+      `Meanwhile ${repeater.name} queued ${countText(repeated)} copies of one command with a large result.`,
       noEvidenceLine(scene, "nodes keep it only against validators"),
     ];
     return { beganAt, moments: {}, lines, checkLog };

@@ -1,7 +1,7 @@
 /** Faults that signals cause: a leader that is killed, frozen or slow, and a follower that restarts. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { BenchCluster } from "../harness/bench-cluster.ts";
-import { machineAt } from "../harness/machine.ts";
+import { type Machine, machineAt } from "../harness/machine.ts";
 import { at } from "../harness/workloads.ts";
 import { notHappened, type RunningFault, type Scene } from "./fault.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
@@ -45,18 +45,22 @@ export async function freezeLeader(scene: Scene): Promise<RunningFault> {
 }
 
 export async function slowLeader(scene: Scene): Promise<RunningFault> {
-  const stalling = scene.cleaning.use(stall(scene.cluster, scene.leader.id, "slow"));
+  const pausesMs: number[] = [];
+  const stalling = scene.cleaning.use(stall(scene.cluster, scene.leader.id, "slow", (ms) => pausesMs.push(ms)));
   const beganAt = performance.now();
   const replacing = untilReplaced(scene);
-  const { pausedMs, runningMs } = slowCycle;
   return {
     end: async () => {
       const replacedAt = await replacing;
       stalling.dispose();
+      const paused = timeText(pausesMs.reduce((sum, ms) => sum + ms, 0));
+      const time = timeText(performance.now() - beganAt);
       return {
         beganAt,
         moments: { replaced: replacedAt && replacedAt - beganAt },
-        lines: [`The leader ${scene.leader.name} was suspended for ${pausedMs} of every ${pausedMs + runningMs} ms.`],
+        lines: [
+          `The leader ${scene.leader.name} was suspended for ${paused} of ${time}, in ${pausesMs.length} pauses.`,
+        ],
       };
     },
   };
@@ -78,12 +82,20 @@ async function untilReplaced({ cluster, leader, follower, loadEnd }: Scene): Pro
   return undefined;
 }
 
-/** Suspends a node, entirely or for most of the time, until the result is disposed. */
-function stall({ pids, signal }: BenchCluster, node: number, fault: "freeze" | "slow"): DisposableStack {
+/** Suspends a node, entirely or for most of the time, until the result is disposed. `onPause` gets the length of each pause. */
+function stall(
+  { pids, signal }: BenchCluster,
+  node: number,
+  fault: "freeze" | "slow",
+  onPause?: (ms: number) => void,
+): DisposableStack {
+  let pausedAt: number | undefined;
   let timer: NodeJS.Timeout | undefined;
   const send = (name: "SIGSTOP" | "SIGCONT"): void => {
     // After an abort, the process may be gone.
     if (!signal.aborted) process.kill(at(pids, node), name);
+    if (pausedAt !== undefined) onPause?.(performance.now() - pausedAt);
+    pausedAt = name === "SIGSTOP" ? performance.now() : undefined;
   };
   const pause = (): void => {
     send("SIGSTOP");
@@ -111,7 +123,8 @@ export async function restartFollower(scene: Scene): Promise<RunningFault> {
     await sleep(downMs, undefined, { signal });
     const restarted = performance.now() - beganAt;
     await cluster.restart(follower.id);
-    const entries = (await untilCaughtUp(scene, signal)) - follower.commitIndex;
+    const { status } = machineAt(cluster.layout.dir, signal);
+    const entries = (await untilCaughtUp(scene, status, signal)) - follower.commitIndex;
     const caughtUp = performance.now() - beganAt;
     const when = `${timeText(caughtUp - restarted)} later${loadEnd.aborted ? ", after the end of the load" : ""}`;
     const lines = [
@@ -133,13 +146,19 @@ export async function restartFollower(scene: Scene): Promise<RunningFault> {
   return { isSettled: () => isSettled, end: () => report };
 }
 
-/** Waits until the follower has applied all that the leader had applied `askNodeMs` before, and returns that index. */
-async function untilCaughtUp({ cluster, leader, follower }: Scene, signal: AbortSignal): Promise<number> {
-  const { status } = machineAt(cluster.layout.dir, signal);
+/**
+ * Waits until the follower has applied all that the leader had applied a moment before, and returns that index. The moment includes
+ * the longest round trip, since a distant follower is always that far behind under load.
+ */
+export async function untilCaughtUp(
+  { leader, follower, roundTripMsMax }: Pick<Scene, "leader" | "follower" | "roundTripMsMax">,
+  status: Machine["status"],
+  signal: AbortSignal,
+): Promise<number> {
   const deadline = performance.now() + catchUpMsMax;
   while (performance.now() < deadline) {
     const wanted = (await status(leader.name)).appliedIndex;
-    await sleep(askNodeMs, undefined, { signal });
+    await sleep(askNodeMs + roundTripMsMax, undefined, { signal });
     const { pid, appliedIndex } = await status(follower.name);
     if (pid === follower.pid) throw notHappened(`${follower.name} still has its first process`);
     if (appliedIndex >= wanted) return wanted;

@@ -13,6 +13,8 @@ export type RawClient = {
   readonly command: (payload: Uint8Array) => Uint8Array;
   /** Leaves out nodes that have much to read already. */
   readonly sendToAll: (frame: Uint8Array) => void;
+  /** Frames that `sendToAll` has queued, for all nodes together. */
+  readonly sent: () => number;
   readonly connections: () => number;
   readonly answers: () => number;
   readonly close: () => Promise<void>;
@@ -30,6 +32,7 @@ export async function dialRawClient(configFile: string): Promise<RawClient> {
   const sign = (message: Uint8Array): Uint8Array => engine.sign(message, own.value.secretSeed);
   const identity = createIdentity(own.value.clusterId, config.value.client.id as ClientId, sha256, sign);
   const connected = new Set<NodeId>();
+  let sent = 0;
   let answers = 0;
   let lastRequest = 0;
   const links = openLinks({
@@ -43,8 +46,9 @@ export async function dialRawClient(configFile: string): Promise<RawClient> {
     identity,
     command: (payload) => identity.command(++lastRequest as RequestId, payload),
     sendToAll: (frame) => {
-      for (const node of connected) if (links.backlogBytes(node) < backlogBytesMax) links.send(node, frame);
+      for (const node of connected) if (links.backlogBytes(node) < backlogBytesMax && links.send(node, frame)) sent++;
     },
+    sent: () => sent,
     connections: () => connected.size,
     answers: () => answers,
     close: () => links.close(0),

@@ -1,6 +1,6 @@
 /** Floods a validator's peers with signed, useless messages, on further connections in its name. */
 import { readNodeConfig } from "../../config/node-config.ts";
-import { dial } from "../../transport/dialer.ts";
+import { type Dialer, dial } from "../../transport/dialer.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
@@ -16,16 +16,17 @@ const cycleCount = 10 * noiseBatchCount;
 /** No benchmark reaches this log index. */
 const farIndex = 1_000_000_000;
 
-/** Sends until `cleaning` is disposed. */
+/** Sends until `cleaning` is disposed. The result counts the messages that the system has taken, for all peers together. */
 export function startValidatorNoise(
   configFile: string,
   term: number,
   keys: ValidatorKeys,
   cleaning: AsyncDisposableStack,
-): void {
+): () => number {
   const config = mustHave(readNodeConfig(configFile, {}, {}));
   const node = config.node.id as NodeId;
   const frames = Array.from({ length: cycleCount }, (_, number) => keys.sign(node, uselessMessage(node, term, number)));
+  const dialers: Dialer[] = [];
   for (const peer of config.peers) {
     const dialer = dial({
       address: { scheme: "tcp", ...tcpTarget(peer.url) },
@@ -40,6 +41,7 @@ export function startValidatorNoise(
       backoffMs: { min: 50, max: 1000 },
       greeting: keys.sign(node, greetingOf(node, peer.id as NodeId)),
     });
+    dialers.push(dialer);
     cleaning.defer(() => dialer.close(0));
     let sent = 0;
     const send = (): void => {
@@ -48,6 +50,7 @@ export function startValidatorNoise(
     };
     cleaning.use(setInterval(send, noiseEveryMs));
   }
+  return () => dialers.reduce((sum, dialer) => sum + dialer.stats().sent, 0);
 }
 
 /** In turn: a request for a later term, a vote for an entry that does not exist, and a request for old entries. */

@@ -83,6 +83,8 @@ export type BenchCluster = AsyncDisposable & {
   readonly cpuMs: () => Promise<number>;
   readonly readings: () => Promise<NodeReading[]>;
   readonly pids: readonly number[];
+  /** Its entry in the journal. */
+  readonly record: ClusterRecord;
   /** Waits for a leader that most nodes follow. */
   readonly leader: () => Promise<number>;
   /** Sends a node a signal that ends it; returns the time of the signal, on the clock of `performance.now`. */
@@ -142,7 +144,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   const audit: BenchCluster["audit"] = (...parameters) => countTerms().then(() => cluster.audit(...parameters));
   const kept = cleaning.move();
   const stop = (): Promise<void> => kept.disposeAsync();
-  return { ...cluster, audit, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
+  return { ...cluster, audit, record, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
 }
 
 type Connections = {
@@ -268,7 +270,7 @@ function nodeSettingsOf({ layout, threads, settings = [], set, networkScale = 1 
   return [...new Set([...quiet, ...voting, ...needed, ...set])];
 }
 
-function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids"> {
+function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids" | "record"> {
   const broken = new AbortController();
   const signal = AbortSignal.any([options.signal, broken.signal]);
   const [here, settings] = [machineAt(layout.dir, signal), nodeSettingsOf(options)];

@@ -84,7 +84,7 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       const child = spawnLogged([...command, ...settings.flatMap((one) => ["--set", one])], log);
       children.set(name, child);
       const [code, by] = await once(child, "exit");
-      return `${name} ended by itself (${by ?? code}): ${readFileSync(log, "utf8").trimEnd().split("\n").at(-1)}`;
+      return `${name} ended by itself (${by ?? code}): ${lastWordsIn(readFileSync(log, "utf8"))}`;
     },
     status,
     reading: async (name) => readingOf(await (threadsObstacle() ? freshStatus(name) : status(name))),
@@ -98,6 +98,12 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       if (child !== undefined) await endChild(child, by);
     },
   };
+}
+
+/** A node whose state differs says where it keeps that state, and what its next start does. A benchmark deletes the folder instead. */
+function lastWordsIn(log: string): string {
+  const last = log.trimEnd().split("\n").at(-1) ?? "";
+  return last.replace(/(differs from the one that validators agree on).*/, "$1");
 }
 
 function readingOf(status: NodeStatus): NodeReading {

@@ -4,7 +4,7 @@ import { inMemoryMark } from "../harness/storage.ts";
 import { at } from "../harness/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
 import type { RunFile } from "./run-file.ts";
-import { spreadOf } from "./series.ts";
+import { labelled, spreadOf } from "./series.ts";
 
 /** A closed loop leaves short gaps, so a resource that limits it is not busy all the time. */
 export const fullShare = 0.85;
@@ -193,8 +193,9 @@ export type Limit = {
 };
 
 /** The limit of each flood, and of each series of rates that were not all sustained. */
-export function limitsOf({ conditions, setup }: RunFile): Limit[] {
-  const groups = Map.groupBy(conditions?.observations ?? [], ({ name }) => name);
+export function limitsOf(file: RunFile): Limit[] {
+  const { setup } = file;
+  const groups = Map.groupBy(observationsByLoad(file), ({ name }) => name);
   const limited = [...groups.values()]
     .map((runs) => runs.filter(({ load }) => load !== "sustained"))
     .filter((runs) => runs.length > 0);
@@ -205,6 +206,15 @@ export function limitsOf({ conditions, setup }: RunFile): Limit[] {
   });
 }
 
+/** The floods before different faults have the same load, so they share a name, and get one verdict. */
+function observationsByLoad({ conditions, settings }: RunFile): Observation[] {
+  const faults = [settings.fault ?? []].flat();
+  return (conditions?.observations ?? []).map((observation) => ({
+    ...observation,
+    name: labelled(...observation.name.split(", ").filter((part) => !faults.includes(part))),
+  }));
+}
+
 /** Nodes are not observed under a fault, since a faulty one may not answer. */
 function limitedBy({ settings }: RunFile): string {
   return settings.fault === undefined ? "Limited by" : "Before the fault, the rate was limited by";
@@ -212,7 +222,7 @@ function limitedBy({ settings }: RunFile): string {
 
 function limitLines(file: RunFile): string[] {
   const limits = limitsOf(file);
-  const names = new Set(file.conditions?.observations.map(({ name }) => name));
+  const names = new Set(observationsByLoad(file).map(({ name }) => name));
   if (names.size > 0 && limits.length === 0) return ["No limit was reached: every rate was sustained."];
   return [...Map.groupBy(limits, ({ resource, subject }) => `${resource} ${subject}`).values()].map((all) => {
     const { long, subject } = at(all, 0);
@@ -232,8 +242,7 @@ export function limitLine(file: RunFile, labelOf: (name: string) => string = (na
     i === 0 ? resource : `With ${all.map(({ name }) => labelOf(name)).join(" or ")}, the limit is ${resource}`,
   );
   const line = `${limitedBy(file)} ${named.join(". ")}.`;
-  // Naming a fault would suggest that it had caused the limit.
-  if (line.length <= lineCharactersMax && file.settings.fault === undefined) return line;
+  if (line.length <= lineCharactersMax) return line;
   const counted = groups.map(
     ([resource, all], i) => `${resource} in ${all.length}${i === 0 ? ` of ${limits.length} cases` : ""}`,
   );

@@ -9,19 +9,23 @@ import type { Summary } from "./series.ts";
 /** Matches metrics, or makes a table whose first line is its head. After an empty line, another table begins. */
 export type Headline = RegExp | ((summary: readonly Summary[]) => string[][]);
 
-/** A line for each series and x of the metrics that match; all metrics if none does, as in an interrupted run. */
+/** A line for each series and x of the metrics that match; all metrics if none does, as in an interrupted run. One run gets one column. */
 export function figureLines(summary: readonly Summary[], metrics: RegExp): string[][] {
   const chosen = [...Map.groupBy(summary, ({ metric }) => metric)].flatMap(([metric, all]) =>
     metrics.test(metric) ? all : [],
   );
-  const lines = (chosen.length > 0 ? chosen : summary).map((one) => [
-    titleOf(one),
-    shown(one.median),
-    shown(one.min),
-    shown(one.max),
-    one.unit,
-  ]);
-  return [["", "median", "min", "max", ""], ...lines];
+  const figures = chosen.length > 0 ? chosen : summary;
+  const hasSpreads = figures.some(({ runs }) => runs > 1);
+  const lines = figures.map((figure) => {
+    const values = hasSpreads ? [figure.median, figure.min, figure.max] : [figure.median];
+    const areCounts = values.every(Number.isInteger);
+    return [
+      titleOf(figure),
+      ...values.map((value) => (areCounts ? value.toLocaleString("en") : shown(value))),
+      figure.unit,
+    ];
+  });
+  return [["", ...(hasSpreads ? ["median", "min", "max"] : ["value"]), ""], ...lines];
 }
 
 /** A median, with the least and greatest value if they differ. */

@@ -15,7 +15,7 @@ import { at, runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
 import { originalThroughput } from "./original-juno.ts";
-import { shown, shownWithSpread, titleOf } from "./result-table.ts";
+import { shown, shownWithSpread } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary, variantTitle } from "./series.ts";
 
@@ -96,7 +96,7 @@ export function writePages(folder: string): string[] {
 }
 
 /**
- * Blocks of a run file, joined by ` + `: `setup`, `origin`, `conditions`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
+ * Blocks of a run file, joined by ` + `: `origin`, `conditions`, `remarks`, `pictures`, the name of one metric, or one of
  * `ownBlocks`. A part of `juno bench all` that has no run file yet gives a line that says so.
  */
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
@@ -106,7 +106,7 @@ export function writeBlock(run: string, blocks: string, folder: string = publish
     if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
-  if (file.errors.length > 0 && file.summary.length === 0) return setup(file);
+  if (file.errors.length > 0 && file.summary.length === 0) return remarks(file, undefined);
   return blocks
     .split(" + ")
     .map((block) => blockOf(file, block, folder))
@@ -122,11 +122,9 @@ function readRun(run: string, folder: string): RunFile | undefined {
 
 function blockOf(file: RunFile, block: string, folder: string): string {
   if (block === "pictures") return pictures(file.benchmark, folder);
-  if (block === "setup") return setup(file);
   if (block === "origin") return origin(file.setup);
   if (block === "conditions") return conditions(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "remarks") return remarks(file, readRun(publishedParts[0] ?? "", folder));
-  if (block === "medians") return medians(file);
   const writer = ownBlocks[file.benchmark]?.[block];
   if (writer !== undefined) return writer(file);
   const summaries = ofMetric(file.summary, block);
@@ -136,11 +134,7 @@ function blockOf(file: RunFile, block: string, folder: string): string {
   throw new RangeError(`no block ${block} of ${file.benchmark}`);
 }
 
-function setup(file: RunFile): string {
-  return [origin(file.setup), ...notesOn(file)].join(" ");
-}
-
-/** Like `setup`, but names machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
+/** Notes on a run. They name machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
 function remarks(file: RunFile, named: RunFile | undefined): string {
   const isSame = (["cpu", "cores", "commit", "dirty"] as const).every((key) => file.setup[key] === named?.setup[key]);
   return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file)].join(" ");
@@ -351,21 +345,6 @@ function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): s
     ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),
   ]);
   return markdownTable([[heading, ...columns.map(([title]) => title)], ...lines]);
-}
-
-/** A single run has no range. */
-function medians({ summary }: RunFile): string {
-  const hasRanges = summary.some(({ runs }) => runs > 1);
-  const lines = summary.map((one) => [
-    titleOf(one),
-    one.median === 0 ? "0" : `${shown(one.median)} ${one.unit}`,
-    ...(hasRanges ? [`${figure(one.min)} to ${figure(one.max)}`] : []),
-  ]);
-  return markdownTable([hasRanges ? ["figure", "median", "min to max"] : ["figure", "value"], ...lines]);
-}
-
-function figure(value: number): string {
-  return value === 0 ? "0" : shown(value);
 }
 
 /** Medians and spreads of one metric: a line for each x, a column for each series. */

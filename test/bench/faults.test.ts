@@ -1,10 +1,13 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
+import { renderComparison } from "../../bench/compare.ts";
 import { rateBetween, worstRate } from "../../bench/faults/answer-rates.ts";
-import { checkCounts, haveSameLog } from "../../bench/faults/audit-logs.ts";
+import { checkCounts, haveSameEnd } from "../../bench/faults/audit-logs.ts";
+import { momentMetrics, victimMetric } from "../../bench/faults/fault.ts";
 import { createFrameRewriter } from "../../bench/faults/frame-rewriter.ts";
 import { freshStatuses } from "../../bench/faults/fresh-statuses.ts";
 import { createLiar, framesInstead, type Liar, type Lie } from "../../bench/faults/lying-leader.ts";
+import { untilCaughtUp } from "../../bench/faults/process-faults.ts";
 import { shareMetrics } from "../../bench/faults/share-report.ts";
 import type { ValidatorKeys } from "../../bench/faults/validator-keys.ts";
 import { faultsBenchmark } from "../../bench/flood.ts";
@@ -12,9 +15,12 @@ import { at } from "../../bench/harness/workloads.ts";
 import { jointPicture } from "../../bench/plot.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
+import { captioned } from "../../bench/report/save-run.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { sampleStatus } from "../cluster/sample-status.ts";
 import { cluster, commandOf, digest, frameOf, seedOfNode } from "../wire/cluster.ts";
 import { sampleRun } from "./sample-run.ts";
 
@@ -97,12 +103,14 @@ test("the worst five seconds contain the whole pause, wherever it is", (t) => {
   }
 });
 
-test("the audit waits for a node that is behind, and fails if two logs differ", (t) => {
-  const first = { name: "node0", commitIndex: 9, appliedIndex: 9, logHash: "aa" };
-  const second = { ...first, name: "node1" };
-  t.true(haveSameLog([first, second]));
-  t.false(haveSameLog([first, { ...second, commitIndex: 8, logHash: "bb" }]));
-  t.throws(() => haveSameLog([first, { ...second, logHash: "bb" }]), { message: /node0 and node1 differ at index 9/ });
+test("the audit waits for a node that is behind, and fails if two logs or states differ", (t) => {
+  const first = sampleStatus({ name: "node0", commitIndex: 9, appliedIndex: 9, logHash: "aa", stateHash: "cc" });
+  const withSecond = (changes: Partial<NodeStatus>) => haveSameEnd([first, { ...first, name: "node1", ...changes }]);
+  t.true(withSecond({}));
+  t.false(withSecond({ commitIndex: 8, appliedIndex: 8, logHash: "bb", stateHash: "dd" }));
+  t.throws(() => withSecond({ logHash: "bb" }), { message: /DIFFERENT LOGS at index 9: node0 aa, node1 bb/ });
+  t.throws(() => withSecond({ stateHash: "dd" }), { message: /DIFFERENT STATES at index 9: node0 cc, node1 dd/ });
+  t.throws(() => withSecond({ disagreement: { about: "state", index: 4 } }), { message: /disagree: node1: / });
 });
 
 test("the audit passes only if no command is missing and none is doubled, also if there are as many of each", (t) => {
@@ -147,4 +155,63 @@ test("the output tells the story, and table and picture have both shares", async
   t.is(drawn.name, "faults");
   for (const { spec } of [drawn, jointPicture([run, run])])
     t.regex(await renderSvg(spec), />The leader forges a command \(.*>0\.93<.*>0\.71</s);
+});
+
+const rowsOf = (series: string, unit: string, values: Record<string, number>, run = 1) =>
+  Object.entries(values).map(([metric, value]) => ({ series, xName: "", x: "", run, metric, unit, value }));
+
+test("the picture of shares names the censored client's wait, and says if it ends before the leader changes", async (t) => {
+  const drawn = (later: Record<string, number>) => {
+    const rows = [
+      ...rowsOf("censor", "times", { [shareMetrics.whole]: 1.21, [shareMetrics.worst]: 1.16, ...later }),
+      ...rowsOf("censor", "ms", { [momentMetrics.replaced]: 65_200, [victimMetric]: 66_000 }),
+    ];
+    const run = sampleRun("faults", { rows, settings: { seconds: 20, runs: 1 } });
+    t.regex(renderResult(run, faultsBenchmark.headline), /censored client waits, ms\ncensor .* 66,000\n/);
+    return renderSvg(captioned(at(faultsBenchmark.pictures(run), 0), run).spec);
+  };
+  const early = await drawn({});
+  t.regex(early, />One ignored client waits 66\.0 s; the bar shows the others \(censor\)</);
+  t.regex(early, /Over the first 20 seconds of the fault/);
+  t.regex(early, /With censor, the shares do not cover the change of the leader: it came after 65\.2 s/);
+  t.notRegex(await drawn({ [shareMetrics.afterwards]: 1 }), /do not cover/);
+});
+
+test("a plain recovery is compared with the rows of kill in a run of several faults", (t) => {
+  const figures = (event: string, ms: number) => ({
+    [`gap from the ${event} to the next commit`]: ms,
+    "longest silence": ms,
+  });
+  const plain = sampleRun("recovery", { rows: rowsOf("", "ms", figures("kill", 200)) });
+  const rows = [...rowsOf("kill", "ms", figures("fault", 100)), ...rowsOf("equivocate", "ms", figures("fault", 999))];
+  const several = sampleRun("recovery", { rows });
+  t.regex(
+    renderComparison(plain, several),
+    /^gap from the fault to the next commit, kill +200 +100 .*\nlongest silence, kill +200 +100 /m,
+  );
+  t.regex(renderComparison(several, plain), /^longest silence, kill +100 +200 /m);
+  t.regex(renderComparison(plain, plain), /^gap from the kill to the next commit +200 +200 /m);
+});
+
+test("one run gets one column, and a count has no decimals", (t) => {
+  const rows = [...rowsOf("", "commands", { caught: 30 }), ...rowsOf("", "ms", { gap: 12.34 })];
+  t.regex(renderResult(sampleRun("recovery", { rows }), /./), /^ +value\ncaught +30 +commands\ngap +12\.3 +ms\n/);
+  const more = [...rows, ...rowsOf("", "commands", { caught: 33 }, 2)];
+  t.regex(
+    renderResult(sampleRun("recovery", { rows: more }), /./),
+    /^ +median +min +max\ncaught +31\.5 +30\.0 +33\.0 /,
+  );
+});
+
+test("a distant follower counts as caught up, although it stays behind by its distance", async (t) => {
+  const scene = {
+    leader: sampleStatus({ name: "leader" }),
+    follower: sampleStatus({ name: "far" }),
+    roundTripMsMax: 600,
+  };
+  // One entry is applied each millisecond.
+  const behindBy = (ms: number) => async (name: string) =>
+    sampleStatus({ pid: 7, appliedIndex: performance.now() - (name === "far" ? ms : 0) });
+  await t.notThrowsAsync(untilCaughtUp(scene, behindBy(550), new AbortController().signal));
+  await t.throwsAsync(untilCaughtUp(scene, behindBy(600_000), AbortSignal.timeout(800)), { name: "AbortError" });
 });

@@ -62,7 +62,34 @@ test("a flood with faults counts all changes of the leader, and says that its li
   const conditions = { warmUps: [], observations: [], ...calm.conditions, clusters };
   const run = { ...calm, settings: { fault: ["forge"] }, conditions };
   t.regex(findingsOf(run).join("\n"), /^Before the fault, .*leader changes 7 \(forge\)/s);
-  t.regex(limitLine(run), /^Before the fault, the rate was limited by the commands in flight in 1 of 2 cases/);
+  t.regex(limitLine(run), /^Before the fault, the rate was limited by the commands in flight\. With b, /);
+});
+
+test("the floods before different faults have one load, and get one verdict", (t) => {
+  const calm = runOn("ext4", 3, "packed", 16);
+  const [sample] = calm.conditions?.observations ?? [];
+  const linesOf = (cores: Record<string, number>) => {
+    const observations = Object.entries(cores).map(([name, cores]) => ({
+      ...sample,
+      name,
+      usage: { ...sample.usage, cores },
+    }));
+    const run = {
+      ...calm,
+      settings: { fault: ["forge", "censor", "restart"] },
+      conditions: { ...calm.conditions, observations },
+    };
+    return findingsOf(run).filter((line) => line.startsWith("Before the fault"));
+  };
+  t.deepEqual(linesOf({ forge: 0.86, censor: 0.83, restart: 0.87 }), [
+    "Before the fault, the rate was limited by the machine's cores (they were 86 % busy).",
+  ]);
+  t.regex(
+    linesOf({ "forge, open=1": 0.3, "censor, open=1": 0.3, "forge, open=256": 0.9, "censor, open=256": 0.84 }).join(
+      "\n",
+    ),
+    /^.* in flight .*: open=1\.\n.* cores .*: open=256\.$/,
+  );
 });
 
 test("limits and warnings have a short form of their own for cells and captions", (t) => {

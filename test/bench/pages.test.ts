@@ -56,7 +56,7 @@ test("the README's commands have the loads of its pictures, and sizes that they 
 test("a quick run and a failed group are marked; a part without a run says so", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  t.is(writeBlock("check", "medians + setup", folder), "No run of `juno bench check` is published.");
+  t.is(writeBlock("check", "remarks", folder), "No run of `juno bench check` is published.");
   const same = { series: "", xName: "", x: "", run: 1, unit: "times" };
   const rows = [
     { ...same, metric: "batched / one at a time", value: 99 },
@@ -64,7 +64,7 @@ test("a quick run and a failed group are marked; a part without a run says so", 
     { ...same, metric: "nodes' time, std/money among 100,000 accounts / demo", value: 2.1 },
   ];
   writeRunFile(folder, sampleRun("check", { rows, settings: { quick: true }, errors: ["links: no leader"] }));
-  const text = writeBlock("check", "medians + setup", folder);
+  const text = writeBlock("check", "remarks", folder);
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 
@@ -85,19 +85,17 @@ test("a block names machine and commit only if they differ from those at the top
   t.regex(remarksOf({ dirty: !run.setup.dirty }), /^Measured /);
 });
 
-test("pages show no table of zeros and no range of one run, and leave out what an interrupted run lacks", (t) => {
+test("pages show no table of zeros, and leave out what an interrupted run lacks", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const row = { series: "", xName: "links", x: "slow", run: 1, metric: "elections", unit: "terms", value: 0 };
   writeRunFile(folder, sampleRun("hosts", { rows: [row] }));
   t.is(writeBlock("hosts", "elections", folder), "None of the floods in this table caused an election.");
-  t.is(writeBlock("hosts", "medians", folder), "| figure | value |\n|---|---|\n| elections, links slow | 0 |");
   const rows = [row, { ...row, run: 2, value: 2 }];
   writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
   t.regex(writeBlock("hosts", "elections", folder), /: 0 to 2 at slow\.$/);
   t.regex(writeBlock("hosts", "elections", folder), /including its warm-up/);
-  t.regex(writeBlock("hosts", "medians", folder), /\| 0 to 2\.00 \|$/);
-  t.regex(writeBlock("hosts", "rate + setup", folder), /^Measured .*Incomplete: interrupted/);
+  t.regex(writeBlock("hosts", "rate + remarks", folder), /^Measured .*Incomplete: interrupted/);
 });
 
 test("a rate that was not sustained is marked, next to the answered rate", (t) => {
@@ -137,7 +135,7 @@ test("blocks are written again, the text around them stays, and a second time ch
     t.throws(() => fillBlocks(text, () => ""), { instanceOf: RangeError, message: /has no end/ });
   }
   t.throws(() => writeBlock("micro", "nothing"), { message: "no block nothing of micro" });
-  t.throws(() => writeBlock("nothing", "setup"), { message: /no run file .*nothing\.json/ });
+  t.throws(() => writeBlock("nothing", "origin"), { message: /no run file .*nothing\.json/ });
   t.deepEqual(writePages("/tmp"), [], "another folder's figures are no page's");
   t.is(
     markdownTable([
@@ -148,10 +146,8 @@ test("blocks are written again, the text around them stays, and a second time ch
   );
 });
 
-test("blocks of any run: its setup, its medians, and one metric by x and series", (t) => {
-  t.regex(writeBlock("flood", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
-  t.regex(writeBlock("flood", "medians"), /^\| throughput(, open=\d+)? \| [\d,]+ commands\/s \|/m);
-  t.regex(writeBlock("recovery", "medians"), /^\| longest silence(, kill)? \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
+test("blocks of any run: its origin, and one metric by x and series", (t) => {
+  t.regex(writeBlock("flood", "origin"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
   const table = writeBlock("throughput", "throughput").split("\n");
   t.is(table[2], "| nodes | client batching (batch test) | leader batching (many test) |");
   const { summary } = published("throughput");

@@ -1,6 +1,6 @@
 /** The benchmarks' faulty members, on real processes. */
 import test from "ava";
-import { momentMetrics, victimMetric } from "../../bench/faults/fault.ts";
+import { momentMetrics, othersMetric, victimMetric } from "../../bench/faults/fault.ts";
 import { faultKinds } from "../../bench/faults/fault-kinds.ts";
 import { startFaultyCluster } from "../../bench/faults/faulty-cluster.ts";
 import { calmMetric, shareMetrics } from "../../bench/faults/share-report.ts";
@@ -21,7 +21,7 @@ test.serial("a leader that equivocates is noticed and replaced, and the others k
   const run = await measured(t, `${recovery} equivocate`);
   t.regex(
     storyOf(run, "equivocate"),
-    /^The leader (node\d) signed two .*both batches with the signatures of \1\..*was replaced after .*have the same log/s,
+    /^The leader (node\d) signed two .*both batches with the signatures of \1\..*was replaced after .*have the same log.*same state.*Acct2 grew by [1-9]/s,
   );
   t.true(oneOf(run.rows, momentMetrics.noticed) < oneOf(run.rows, momentMetrics.replaced));
 });
@@ -37,13 +37,19 @@ test.serial("a flood from two generators goes on after its leader forges a comma
 test.serial("a censored client waits until the leader is replaced", async (t) => {
   const { rows, samples } = await measured(t, `${recovery} censor`);
   t.true(oneOf(rows, victimMetric) > oneOf(rows, momentMetrics.replaced));
+  t.is(oneOf(rows, "longest wait of a command"), Math.max(oneOf(rows, victimMetric), oneOf(rows, othersMetric)));
   t.true(rowsOf(samples, "latency", "censor, run 1, censored client").length >= 10);
 });
 
 test.serial("the nodes count the noise of a validator and of clients", async (t) => {
   const run = await measured(t, `${recovery} noisy-validator,noisy-client`);
-  t.regex(storyOf(run, "noisy-validator"), /set [1-9][\d,]+ of them aside/);
-  t.regex(storyOf(run, "noisy-client"), /refused [1-9][\d,]* wrong signatures/);
+  const counted = (fault: string, pattern: RegExp) =>
+    Number(pattern.exec(storyOf(run, fault))?.[1]?.replaceAll(",", ""));
+  const aside = counted("noisy-validator", /set (\S+) messages aside/);
+  t.true(aside > 0 && counted("noisy-validator", /sent (\S+) useless/) >= aside);
+  const refused = counted("noisy-client", /refused (\S+) wrong signatures/);
+  t.true(refused > 0 && counted("noisy-client", /queued (\S+) commands/) >= 8 * refused);
+  t.true(counted("noisy-client", /queued (\S+) copies/) > 0);
 });
 
 test.serial("a restarted follower catches up, and is part of the audit", async (t) => {
@@ -67,7 +73,7 @@ test.serial("a run fails if its fault did not happen, or if a command is missing
   await t.throwsAsync((await begin()).end(), { message: /^the fault did not happen/ });
   await measureFlood(faulty.cluster, { batched: false, count: 10 });
   const ended = { beganAt: 0, moments: {}, lines: [], figures: [], culprit: undefined };
-  await t.throwsAsync(audit(11, ended), { message: /missing: 11 were answered, but 10 took effect/ });
-  await t.throwsAsync(audit(9, ended), { message: /doubled: 9 were answered, but 10 took effect/ });
+  await t.throwsAsync(audit(11, ended), { message: /missing: 11 were answered, but the log has 10/ });
+  await t.throwsAsync(audit(9, ended), { message: /doubled: 9 were answered, but the log has 10/ });
   await t.notThrowsAsync(audit(10, ended));
 });
