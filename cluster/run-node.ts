@@ -30,6 +30,7 @@ import { startingStatus } from "./status/idle-status.ts";
 import type { NodeStatus, Replayed, Wanted } from "./status/node-status.ts";
 import { type Closable, serveControl } from "./status/serve-control.ts";
 import { openTextLog } from "./text-log.ts";
+import type { ThreadOwner } from "./threads/thread-owner.ts";
 import { watchExpiry } from "./tls/expiry.ts";
 
 export type NodeProcess = {
@@ -59,10 +60,19 @@ const reachedEveryMs = 60_000;
  * Starts the node, unless `stop` aborts before it runs; after that the caller stops it. `configuration: true` marks a reason that a
  * change of the configuration removes.
  */
-export async function runNode(given: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
+export function runNode(given: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
+  return runNodeOn(undefined, given, stop);
+}
+
+/** Like `runNode`, on threads that other nodes of this process may share. */
+export async function runNodeOn(
+  threads: ThreadOwner | undefined,
+  given: NodeConfig,
+  stop?: AbortSignal,
+): Promise<NodeStart> {
   const config = structuredClone(given);
   const logger = await loggerOf(config);
-  const setup = setUpNode(config);
+  const setup = setUpNode(config, threads?.nodes);
   if (!setup.ok) return { ok: false, reason: setup.reason, configuration: !isTemporary(setup) };
   const lock = lockFolder(config.node.data);
   if (!lock.ok) return { ok: false, reason: lock.reason, configuration: false };
@@ -83,6 +93,7 @@ export async function runNode(given: NodeConfig, stop?: AbortSignal): Promise<No
     control = await serveControl(controlPath(config.node.data), status);
     http = await openHttp(config, setup.value, () => status("brief"), logger);
     const events: Omit<NodeEvents, "onRestart"> = {
+      threads,
       onNote: ({ level, text, facts }) => {
         needed = Object(facts).startNeeds ?? needed;
         logger[level](facts, text);

@@ -6,6 +6,11 @@ import { because } from "../config/files/because.ts";
 /** How long to wait for the reader of a full pipe before the next attempt. */
 const pipeMs = 10;
 
+/** The name in a line of JSON that `openTextLog` has written. The line's facts come later, and may name another node. */
+export function nodeOfLine(line: string): string | undefined {
+  return /^\{"level":\d+,"time":\d+,"node":"([^"]+)"/.exec(line)?.[1];
+}
+
 /** Lines that cannot be written are dropped, and counted in a warning once the disk works again. `format` gets a line of JSON. */
 export function openTextLog(node: string, level = "info", format = (line: string): string => line): Logger {
   let lost = 0;

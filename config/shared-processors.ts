@@ -25,6 +25,14 @@ export function sharedProcessors(nodes: number, processors: number): SharedProce
   return { nodes, processors, timeoutScale, layout: "single" };
 }
 
+/** The usual time for a stop suffices for this many nodes on one thread. */
+const nodesPerStop = 4;
+
+/** The factor for the time in which a process with this many nodes stops. */
+export function stopScale(processNodes = 1): number {
+  return Math.ceil(processNodes / nodesPerStop);
+}
+
 /** Verbs wait a minute for a gateway, which may wait this long for reports, and ten seconds more. */
 const reportMsMax = 32_000;
 

@@ -25,34 +25,50 @@ type PiscinaVerifierConfig = {
   readonly name: string;
 };
 
-type State = {
+/** Threads that several verifiers can share. Each has its own batches and counts. */
+export type VerifierPool = {
   readonly config: PiscinaVerifierConfig;
   readonly queue: LaneQueue;
   readonly pool: Piscina<VerifyTask, VerifyReply>;
+  /** Tasks that wait or run. */
+  open: number;
+  failure: Error | undefined;
+};
+
+type State = {
+  readonly threads: VerifierPool;
   /** Batches whose verdict is pending. */
   readonly pending: Set<Promise<unknown>>;
-  readonly count: { open: number; tasks: number; checks: number; invalid: number; leaves: number; busyMs: number };
-  failure: Error | undefined;
+  readonly count: { tasks: number; checks: number; invalid: number; leaves: number; busyMs: number };
   closing: Promise<void> | undefined;
 };
 
-/** Starts the threads. Resolves when all have loaded their engine; rejects with one clear line if they cannot. */
+/** Starts a verifier with threads of its own. Resolves when all have loaded their engine; rejects with one clear line if they cannot. */
 export async function startPiscinaVerifier(config: PiscinaVerifierConfig): Promise<Verifier> {
+  const threads = await startVerifierPool(config);
+  return verifierOn(threads, () => threads.pool.destroy());
+}
+
+/** Like `startPiscinaVerifier`, but starts only the threads. They end with the calling one. */
+export async function startVerifierPool(config: PiscinaVerifierConfig): Promise<VerifierPool> {
   const queue = new LaneQueue();
+  const threads: VerifierPool = { config, queue, pool: createPool(config, queue), open: 0, failure: undefined };
+  // If a thread dies while it works, its task is rejected. If it dies while idle, only this event reports it.
+  threads.pool.on("error", (error: Error) => {
+    threads.failure = error;
+  });
+  await engineLoaded(threads);
+  return threads;
+}
+
+/** `afterClose` is called once the verifier is closed and has finished its batches. */
+export function verifierOn(threads: VerifierPool, afterClose = async (): Promise<void> => undefined): Verifier {
   const state: State = {
-    config,
-    queue,
-    pool: createPool(config, queue),
+    threads,
     pending: new Set(),
-    count: { open: 0, tasks: 0, checks: 0, invalid: 0, leaves: 0, busyMs: 0 },
-    failure: undefined,
+    count: { tasks: 0, checks: 0, invalid: 0, leaves: 0, busyMs: 0 },
     closing: undefined,
   };
-  // If a thread dies while it works, its task is rejected. If it dies while idle, only this event reports it.
-  state.pool.on("error", (error: Error) => {
-    state.failure = error;
-  });
-  await engineLoaded(state);
   return {
     verify: (batch, lane = lanes.commands) => {
       const verdict = verify(state, batch, lane);
@@ -65,13 +81,13 @@ export async function startPiscinaVerifier(config: PiscinaVerifierConfig): Promi
     },
     stats: () => statsOf(state),
     close: () => {
-      state.closing ??= Promise.all(state.pending).then(() => state.pool.destroy());
+      state.closing ??= Promise.all(state.pending).then(afterClose);
       return state.closing;
     },
   };
 }
 
-function createPool({ engine, name, threads }: PiscinaVerifierConfig, queue: LaneQueue): State["pool"] {
+function createPool({ engine, name, threads }: PiscinaVerifierConfig, queue: LaneQueue): VerifierPool["pool"] {
   const workerData: VerifyWorkerData = { engine, name };
   const file = new URL(`./verify-worker${extname(import.meta.filename)}`, import.meta.url);
   return createThreadPool({ file, name: "verifyTask", threads, workerData, queue });
@@ -80,7 +96,7 @@ function createPool({ engine, name, threads }: PiscinaVerifierConfig, queue: Lan
 /** An empty task, which shows whether a thread could load its engine. */
 const nothing: BatchPart = { checkStart: 0, checkEnd: 0, leafStart: 0, leafEnd: 0 };
 
-async function engineLoaded({ config, pool }: State): Promise<void> {
+async function engineLoaded({ config, pool }: VerifierPool): Promise<void> {
   const batch = sharedBatch(emptyBatch);
   const verdict = verdictFor(batch, "shared");
   try {
@@ -95,14 +111,15 @@ async function engineLoaded({ config, pool }: State): Promise<void> {
 }
 
 async function verify(state: State, given: SignatureBatch, lane: Lane): Promise<BatchVerdict> {
-  const { config, count } = state;
+  const { threads, count } = state;
+  const { config } = threads;
   if (state.closing !== undefined) throw new Error("verifier is closed");
-  if (state.failure !== undefined) throw state.failure;
+  if (threads.failure !== undefined) throw threads.failure;
   assertBatch(given);
   const batch = sharedBatch(given);
   const verdict = verdictFor(batch, "shared");
   // Smaller parts cost more per check, so a batch is split only if threads are idle.
-  const idle = Math.max(1, config.threads - count.open);
+  const idle = Math.max(1, config.threads - threads.open);
   const parts = splitBatch(checkCount(batch), leafCount(batch), idle, taskLimits(config.engine));
   await Promise.all(parts.map((part) => verifyPart(state, { batch, verdict, ...part }, lane)));
   if (batch.hints !== undefined && batch.hints !== given.hints) given.hints?.set(batch.hints);
@@ -120,10 +137,10 @@ async function verifyPart(state: State, task: VerifyTask, lane: Lane): Promise<v
 }
 
 /** Runs a task and returns the first check that it did not make. */
-async function runTask({ pool, count }: State, task: VerifyTask, lane: Lane): Promise<number> {
-  count.open += 1;
+async function runTask({ threads, count }: State, task: VerifyTask, lane: Lane): Promise<number> {
+  threads.open += 1;
   try {
-    const reply = await pool.run(inLane(task, lane));
+    const reply = await threads.pool.run(inLane(task, lane));
     if (!reply.ok) throw new Error(reply.reason);
     count.tasks += 1;
     count.checks += reply.checkReached - task.checkStart;
@@ -131,17 +148,16 @@ async function runTask({ pool, count }: State, task: VerifyTask, lane: Lane): Pr
     count.busyMs += reply.busyMs;
     return reply.checkReached;
   } finally {
-    count.open -= 1;
+    threads.open -= 1;
   }
 }
 
-function statsOf({ pool, queue, count }: State): VerifierStats {
-  const { open, ...done } = count;
+function statsOf({ threads: { pool, queue, open }, count }: State): VerifierStats {
   return {
     threads: pool.threads.length,
     queued: queue.size,
     queuedByLane: queue.sizes,
     running: open - queue.size,
-    ...done,
+    ...count,
   };
 }

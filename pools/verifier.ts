@@ -43,7 +43,7 @@ export type Verifier = {
   readonly verify: (batch: SignatureBatch, lane?: Lane) => Promise<BatchVerdict>;
   readonly stats: () => VerifierStats;
   /**
-   * Finishes the submitted batches, refuses new ones, and resolves when all threads have ended. May be called again.
+   * Finishes the submitted batches, refuses new ones, and resolves when its own threads have ended. May be called again.
    */
   readonly close: () => Promise<void>;
 };

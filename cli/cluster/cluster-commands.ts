@@ -22,6 +22,7 @@ import { applicationFlag } from "./application-flag.ts";
 import type { ConfigFlags } from "./config.ts";
 import type { DownFlags } from "./down.ts";
 import type { InitFlags } from "./init.ts";
+import { processesFlag } from "./processes-flag.ts";
 import type { StartFlags } from "./start.ts";
 import type { StatusFlags } from "./status.ts";
 import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
@@ -103,6 +104,7 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
     flags: {
       nodes: { ...nodesFlag, brief: "Number of nodes of a new cluster (4)" },
       ...foundingFlags,
+      processes: processesFlag,
       gateway: { kind: "boolean", brief: "Run the HTTP gateway too", default: true },
       detach: { kind: "boolean", brief: "Run in the background, and return when the cluster answers", optional: true },
     },
@@ -114,6 +116,10 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
       { input: "-n 4", brief: "four nodes in ./juno-data, created if missing; Ctrl-C stops them" },
       { input: "--detach", brief: "in the background; juno down stops them" },
       { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes in another folder, on free ports" },
+      {
+        input: "--dir /tmp/many -n 16 --processes auto --base-port 0",
+        brief: "16 nodes in a few processes, for experiments",
+      },
     ],
     fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
   },
@@ -179,7 +185,13 @@ export const startCommand: Command<Context> = buildCommand<StartFlags, [], Conte
   loader: async () => (await import("./start.ts")).start,
   parameters: {
     flags: {
-      config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" },
+      config: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "The node's config.toml; several nodes share the process, and fail together",
+        placeholder: "file",
+        variadic: true,
+      },
       set: setFlag,
     },
   },

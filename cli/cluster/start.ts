@@ -1,14 +1,17 @@
-/** `juno start`: runs one node until a signal stops it. */
+/** `juno start`: runs one node, or several in this process, until a signal stops them. */
 
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
-import { type NodeProcess, runNode } from "../../cluster/run-node.ts";
-import { readNodeConfig } from "../../config/node-config.ts";
+import { type RunningNodes, runNodes } from "../../cluster/run-nodes.ts";
+import { type NodeConfig, readNodeConfig } from "../../config/node-config.ts";
+import type { Environment } from "../../config/settings/layers.ts";
+import { stopScale } from "../../config/shared-processors.ts";
+import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { overridesOf } from "./overrides.ts";
 
-export type StartFlags = { readonly config: string; readonly set?: readonly string[] };
+export type StartFlags = { readonly config: readonly string[]; readonly set?: readonly string[] };
 
 /** A node ends within two seconds of a signal, even if one of its threads is stuck. */
 const stopMsMax = 1_800;
@@ -17,44 +20,46 @@ const lastWriteMs = 2_800;
 
 export async function start(this: Context, flags: StartFlags): Promise<void> {
   const signals = listenToStopSignals();
-  let node: NodeProcess | undefined;
+  let nodes: RunningNodes | undefined;
   const giveUp = (): void => {
     fail(this, exitCodes.failed, "the node cannot finish shutting down; check the disk");
     endProcess(exitCodes.failed);
   };
   const end = (): void => {
-    if (node?.failure() !== undefined) endProcess(exitCodes.failed);
-    if (node?.waitsForDisk() !== true) endProcess(exitCodes.ok);
+    if (nodes?.failure() !== undefined) endProcess(exitCodes.failed);
+    if (nodes?.waitsForDisk() !== true) endProcess(exitCodes.ok);
     setTimeout(giveUp, lastWriteMs).unref();
   };
-  const endLate = (): unknown => setTimeout(end, stopMsMax).unref();
+  const endLate = (): unknown => setTimeout(end, stopMsMax * stopScale(flags.config.length)).unref();
   signals.stop.addEventListener("abort", endLate, { once: true });
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
-  const overrides = overridesOf(flags.set ?? []);
-  const config = overrides.ok ? readNodeConfig(flags.config, this.process.env, overrides.value) : overrides;
-  if (!config.ok) {
+  const configs = readConfigs(flags, this.process.env);
+  if (!configs.ok) {
     signals.dispose();
-    fail(this, exitCodes.usage, config.reason);
+    fail(this, exitCodes.usage, configs.reason);
     return;
   }
-  const started = await runNode(config.value, signals.stop);
-  if (started === "stopped") {
-    signals.dispose();
-    return;
-  }
-  if (!started.ok) {
-    signals.dispose();
-    fail(this, started.configuration ? exitCodes.usage : exitCodes.failed, started.reason);
-    return;
-  }
-  node = started.value;
-  const stopped = new Promise<undefined>((resolve) => {
-    if (signals.stop.aborted) resolve(undefined);
-    else signals.stop.addEventListener("abort", () => resolve(undefined), { once: true });
-  });
-  await Promise.race([node.failed, stopped]);
-  await node.stop();
+  nodes = runNodes(configs.value, signals.stop);
+  await nodes.ended;
   signals.dispose();
-  const failure = node.failure();
-  if (failure !== undefined) fail(this, exitCodes.failed, `the node has stopped: ${failure}`);
+  const failure = nodes.failure();
+  if (failure !== undefined) fail(this, failure.configuration ? exitCodes.usage : exitCodes.failed, failure.reason);
+}
+
+function readConfigs({ config: files, set = [] }: StartFlags, env: Environment): Checked<NodeConfig[]> {
+  const overrides = overridesOf(set);
+  if (!overrides.ok) return overrides;
+  const configs: NodeConfig[] = [];
+  for (const file of files) {
+    const config = readNodeConfig(file, env, overrides.value);
+    if (!config.ok) return config;
+    const { data } = config.value.node;
+    if (configs.some(({ node }) => node.data === data))
+      return {
+        ok: false,
+        reason: `${file}: an earlier --config also has the data folder ${data}; name each node once`,
+      };
+    configs.push(config.value);
+  }
+  return { ok: true, value: configs };
 }

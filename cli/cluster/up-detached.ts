@@ -17,13 +17,15 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { createProgress, type Progress } from "../progress.ts";
 
-/** `gateway` is its config.toml, if it is to run. */
-type Cluster = {
-  readonly dir: string;
-  readonly nodes: readonly NodeConfig[];
+export type Launch = {
+  /** Its config.toml, if it is to run. */
   readonly gateway: string | undefined;
   readonly env: NodeJS.ProcessEnv;
+  /** Undefined for a process for each node. */
+  readonly processes: number | undefined;
 };
+
+type Cluster = Launch & { readonly dir: string; readonly nodes: readonly NodeConfig[] };
 
 const readyWithinMs = 120_000;
 const lookMs = 200;
@@ -32,11 +34,12 @@ const answerMs = 2_000;
 const lineMs = 10_000;
 
 export async function upDetached(context: Context, cluster: Cluster): Promise<void> {
-  const { dir, gateway, env } = cluster;
+  const { dir, gateway, env, processes } = cluster;
   const log = join(dir, "up.log");
   const output = openSync(log, "a", 0o600);
   const earlierBytes = fstatSync(output).size;
   const args = [junoEntry(), "up", "--dir", dir, ...(gateway === undefined ? ["--no-gateway"] : [])];
+  if (processes !== undefined) args.push("--processes", `${processes}`);
   // The nodes' lines go to stdout, and are in their own logs too.
   const child = spawn(process.execPath, args, { env, detached: true, stdio: ["ignore", "ignore", output] });
   closeSync(output);
@@ -64,7 +67,7 @@ async function untilReady(
   launcher: ChildProcess,
   progress: Progress,
 ): Promise<readonly NodeStatus[] | "stopped" | "late"> {
-  const scale = waitScale(cluster.nodes.length);
+  const scale = waitScale(cluster.nodes.length, cluster.processes);
   const until = performance.now() + readyWithinMs * scale;
   let steps = cluster.nodes.map(() => 0);
   for (;;) {
@@ -87,13 +90,13 @@ async function untilReady(
   }
 }
 
-function readStatuses({ nodes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
-  const waitMs = answerMs * waitScale(nodes.length);
+function readStatuses({ nodes, processes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
+  const waitMs = answerMs * waitScale(nodes.length, processes);
   return Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
 }
 
-async function isReady({ nodes, gateway, env }: Cluster, statuses: readonly NodeStatus[]): Promise<boolean> {
-  const waitMs = answerMs * waitScale(nodes.length);
+async function isReady({ nodes, gateway, env, processes }: Cluster, statuses: readonly NodeStatus[]): Promise<boolean> {
+  const waitMs = answerMs * waitScale(nodes.length, processes);
   if (!statuses.some(({ role }) => role === "leader")) return false;
   const config = gateway === undefined ? undefined : readGatewayConfig(gateway, env, {});
   // This process may not trust the certificate of a gateway with https.

@@ -8,6 +8,7 @@ import { capacityHere, flawOfCapacity, memoryWarning } from "../../cluster/ops/l
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
 import { lockForLauncher } from "../../cluster/ops/launch/launcher-lock.ts";
 import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
+import { type Processes, processesAdvice } from "../../cluster/ops/launch/process-groups.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { because } from "../../config/files/because.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
@@ -17,12 +18,17 @@ import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault, sharingLine } from "./init.ts";
-import { upDetached } from "./up-detached.ts";
+import { type Launch, upDetached } from "./up-detached.ts";
 import { flawOfFlags, overridesOfRun } from "./up-flags.ts";
 import { browserLines, findGateway } from "./up-gateway.ts";
+import { flawOfProcesses, planProcesses } from "./up-processes.ts";
 
 /** Without `nodes`, as many as the folder has, or 4 in a new one. */
-export type UpFlags = FoundingFlags & { readonly gateway: boolean; readonly detach?: boolean };
+export type UpFlags = FoundingFlags & {
+  readonly gateway: boolean;
+  readonly detach?: boolean;
+  readonly processes?: Processes;
+};
 
 export async function up(this: Context, flags: UpFlags): Promise<void> {
   const { stderr } = this.process;
@@ -41,41 +47,52 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     this.process.stderr.write(`--rules is for a new cluster, and this one keeps its rules. See: ${next}\n`);
   }
   const { nodes, dir } = layout.value;
-  const env = { ...this.process.env, ...overridesOfRun(flags) };
-  const configs = readAll(layout.value, env);
-  const flaw = configs.ok && !isNew ? flawOfFlags(flags, layout.value, configs.value) : undefined;
+  const givenEnv = { ...this.process.env, ...overridesOfRun(flags) };
+  const configs = readAll(layout.value, givenEnv);
+  const flawOfCluster = configs.ok && !isNew ? flawOfFlags(flags, layout.value, configs.value) : undefined;
+  const cannotShare = configs.ok ? flawOfProcesses(layout.value, configs.value) : undefined;
+  const flaw = flawOfCluster ?? (flags.processes === undefined ? undefined : cannotShare);
   if (!configs.ok || flaw !== undefined) {
     if (isNew) removeCluster(layout.value, copies);
     fail(this, exitCodes.usage, configs.ok ? `${flaw}` : configs.reason);
     return;
   }
+  const plan = flags.processes && planProcesses(flags.processes, flags, layout.value, configs.value, givenEnv);
+  const { processes, env: planEnv, text = "" } = plan || {};
   const obstacle = await obstacleFor(configs.value);
   const capacity = capacityHere();
-  const refusal = obstacle === undefined ? flawOfCapacity(nodes.length, capacity) : explain(obstacle, flags.dir, isNew);
+  const warning = memoryWarning(nodes.length, capacity, processes);
+  const advice = plan || cannotShare ? undefined : processesAdvice(nodes.length, warning !== undefined);
+  const refusal =
+    obstacle === undefined ? flawOfCapacity(nodes.length, capacity, processes) : explain(obstacle, flags.dir, isNew);
   if (refusal !== undefined) {
     if (isNew) removeCluster(layout.value, copies);
-    fail(this, exitCodes.failed, refusal);
+    const helps = obstacle === undefined && warning !== undefined && advice !== undefined;
+    fail(this, exitCodes.failed, helps ? `${refusal}\n${advice}` : refusal);
     return;
   }
-  const warning = memoryWarning(nodes.length, capacity);
   if (warning !== undefined) stderr.write(`warning: ${warning}\n`);
   if (isNew)
     stderr.write(`Created a cluster of ${counted(nodes.length)} in ${dir}\n${sharingLine(flags, nodes.length)}`);
+  stderr.write(advice === undefined ? text : `${advice}\n`);
   const next = flags.detach ? "" : ` Next, in another terminal: ${commandLine("repl", "--dir", flags.dir)}`;
   stderr.write(
     `Starting ${counted(nodes.length)} of ${dir}.${next}\nEach node's folder also keeps its log, in node.log.\n`,
   );
   const gateway = flags.gateway ? await findGateway(this, layout.value, configs.value) : undefined;
-  if (flags.detach) return upDetached(this, { dir: flags.dir, nodes: configs.value, gateway, env });
-  const pinned = [...browserLines(gateway, env), `In another terminal: ${commandLine("repl", "--dir", flags.dir)}`];
-  await runHere(this, layout.value, gateway, env, pinned);
+  const launch = { gateway, env: { ...givenEnv, ...planEnv }, processes };
+  if (flags.detach) return upDetached(this, { dir: flags.dir, nodes: configs.value, ...launch });
+  const pinned = [
+    ...browserLines(gateway, launch.env),
+    `In another terminal: ${commandLine("repl", "--dir", flags.dir)}`,
+  ];
+  await runHere(this, layout.value, launch, pinned);
 }
 
 async function runHere(
   context: Context,
   { dir, nodes }: ClusterLayout,
-  gateway: string | undefined,
-  env: NodeJS.ProcessEnv,
+  { gateway, env, processes }: Launch,
   pinned: readonly string[],
 ): Promise<void> {
   const { stdout, stderr } = context.process;
@@ -96,6 +113,7 @@ async function runHere(
     nodes,
     ...(gateway === undefined ? {} : { gateway }),
     env,
+    processes,
     stop: signals.stop,
     kill: signals.kill,
     stdout,

@@ -46,17 +46,20 @@ export function chooseLayout({ processors, memoryBytes, nodes, syncMs, longComma
 }
 
 /** The data folder must exist. */
-export function layoutFor(config: Pick<NodeConfig, "node" | "peers" | "threads">): LayoutChoice {
+export function layoutFor(config: Pick<NodeConfig, "node" | "peers" | "threads">, processNodes = 1): LayoutChoice {
+  if (processNodes > 1) return { layout: "single", reason: "nodes share a process" };
   const { layout } = config.threads;
   return layout === "auto" ? chooseLayout(placeOf(config)) : { layout, reason: "a flag or setting asks for it" };
 }
 
-/** The data folder must exist. */
-export function placeOf({ node, peers }: Pick<NodeConfig, "node" | "peers">): Place {
+/** The data folder must exist. Nodes that share a process share one thread, so each process of `processNodes` uses one processor. */
+export function placeOf({ node, peers }: Pick<NodeConfig, "node" | "peers">, processNodes = 1): Place {
+  const nodes = 1 + countOnThisMachine(peers);
+  const processes = processNodes > 1 ? Math.ceil(nodes / processNodes) : Number.POSITIVE_INFINITY;
   return {
-    processors: usableProcessors(),
+    processors: Math.min(usableProcessors(), processes),
     memoryBytes: usableBytes(),
-    nodes: 1 + countOnThisMachine(peers),
+    nodes,
     syncMs: () => measureSyncMs(node.data, quickSyncMs),
     longCommands: () => hadLongCommands(node.data),
   };

@@ -14,12 +14,15 @@ import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { layoutFor, placeOf } from "./choose-layout.ts";
 import { chooseVoting } from "./choose-voting.ts";
+import { flawOfSharing } from "./flaw-of-sharing.ts";
 
-/** Reads everything that a node needs, and creates its data folder; the reason is one line. */
-export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
+/** Reads everything that a node needs, and creates its data folder; the reason is one line. `processNodes` share its process. */
+export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSetup> {
   const identity = readNodeIdentity(config);
   if (!identity.ok) return identity;
   const { genesis, clusterId, secretSeed } = identity.value;
+  const flaw = processNodes > 1 ? flawOfSharing(config, genesis) : undefined;
+  if (flaw !== undefined) return { ok: false, reason: flaw };
   const application = readBoundApplication(genesis, config.node.application, "[node] application");
   if (!application.ok) return application;
   const tls = config.tls === undefined ? undefined : readTls(config.tls);
@@ -33,8 +36,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
     return { ok: false, reason: `[node] data: ${because(error)}` };
   }
   const { consensus, limits, log } = config;
-  const { layout, reason: layoutReason } = layoutFor(config);
-  const place = placeOf(config);
+  const { layout, reason: layoutReason } = layoutFor(config, processNodes);
+  const place = placeOf(config, processNodes);
   const sharing = sharedProcessors(place.nodes, place.processors);
   return {
     ok: true,
@@ -60,6 +63,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       verifierThreads: config.verifier.threads,
       layout,
       layoutReason,
+      ...(processNodes > 1 && { processNodes }),
       keyFile: config.node.key,
       passphraseCommand: config.node.passphraseCommand,
       secretSeed,

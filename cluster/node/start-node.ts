@@ -3,6 +3,7 @@
  * again. If one part fails, the whole node stops: a node that is not sure of its state must not vote.
  */
 
+import { stopScale } from "../../config/shared-processors.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
 import type { LogIndex } from "../../wire/types.ts";
@@ -11,6 +12,7 @@ import type { NodeStatus, Wanted } from "../status/node-status.ts";
 import type { NodeSetup, Note, OpenedState } from "../threads/boot.ts";
 import { type Crew, startCrew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
+import type { ThreadOwner } from "../threads/thread-owner.ts";
 import { watchOwnKey } from "./own-key.ts";
 
 export type RunningNode = {
@@ -24,6 +26,8 @@ export type RunningNode = {
 };
 
 export type NodeEvents = {
+  /** Gives the node its threads. Without it, the node has threads of its own. */
+  readonly threads?: ThreadOwner | undefined;
   readonly onNote: (note: Note) => void;
   /** Called when the store is open and checked. Nothing has been signed yet, and nothing will be if this throws. */
   readonly onStore?: (durable: Durable) => void;
@@ -41,10 +45,12 @@ const stopMs = 1_500;
  * threads at once and rejects with the signal's reason: the store survives a crash at any moment anyway.
  */
 export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: AbortSignal): Promise<RunningNode> {
-  const crew = startCrew(setup, events.onNote);
+  const crew = startCrew(setup, events.onNote, events.threads);
   const status = statusOf(setup, crew);
+  const started = new AbortController();
   try {
-    const addresses = await Promise.race([startParts(setup, crew, events, stop), crew.failed, rejectionOf(stop)]);
+    const aborted = rejectionOf(stop, started.signal);
+    const addresses = await Promise.race([startParts(setup, crew, events, stop), crew.failed, aborted]);
     const { onNote, onRestart } = events;
     const onSnapshot = (index: LogIndex): void => onRestart?.("the state of other nodes", { index });
     // If it rejects, the whole crew has failed.
@@ -58,13 +64,15 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
       status,
       stop: () => {
         stopWatchingKey?.();
-        stopping ??= stopParts(crew);
+        stopping ??= stopParts(crew, stopMs * stopScale(setup.processNodes));
         return stopping;
       },
     };
   } catch (error) {
     await crew.terminate();
     throw error;
+  } finally {
+    started.abort();
   }
 }
 
@@ -73,12 +81,12 @@ export function isAbortedStart(error: unknown, stop: AbortSignal | undefined): b
   return stop?.aborted === true && error === stop.reason;
 }
 
-/** Rejects with the signal's reason once it aborts. */
-function rejectionOf(signal: AbortSignal | undefined): Promise<never> {
+/** Rejects with the signal's reason once it aborts. `until` removes the listener, which would keep a stopped node in memory. */
+function rejectionOf(signal: AbortSignal | undefined, until: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     const abort = (): void => reject(signal?.reason);
     if (signal?.aborted) abort();
-    else signal?.addEventListener("abort", abort, { once: true });
+    else signal?.addEventListener("abort", abort, { once: true, signal: until });
   });
 }
 
@@ -145,16 +153,17 @@ async function afterSnapshot(
 }
 
 /** First a leader gives up its term, and the listeners close so that nothing new comes in. Then the other actors finish their work. */
-async function stopParts(crew: Crew): Promise<void> {
+async function stopParts(crew: Crew, withinMs: number): Promise<void> {
   const { controls } = crew;
   const orderly = (async () => {
     await Promise.all([controls.consensus.stop(), controls.receiver.stop()]);
     await Promise.all(
       actorNames.filter((name) => name !== "receiver" && name !== "consensus").map((name) => controls[name].stop()),
     );
+    return true;
   })();
-  const late = new Promise<void>((resolve) => setTimeout(resolve, stopMs).unref());
+  const late = new Promise<false>((resolve) => setTimeout(resolve, withinMs, false).unref());
   // After a failure an orderly stop is impossible: the failed thread does not answer.
-  await Promise.race([orderly, crew.failed, late]).catch(() => undefined);
-  await crew.terminate();
+  const hasStopped = await Promise.race([orderly, crew.failed, late]).catch(() => false);
+  await (hasStopped ? crew.release() : crew.terminate());
 }

@@ -20,12 +20,17 @@ export function leftStatus(setup: NodeSetup, left: Difference): NodeStatus {
   return { ...idleStatus(setup, left.index, left.index), membership: "left", left };
 }
 
-function idleStatus({ name, self, peers }: NodeSetup, appliedIndex: number, lastIndex: number): NodeStatus {
+function idleStatus(
+  { name, self, peers, processNodes }: NodeSetup,
+  appliedIndex: number,
+  lastIndex: number,
+): NodeStatus {
   const cpu = process.cpuUsage();
   return {
     name,
     id: self,
     pid: process.pid,
+    ...(processNodes && { processNodes }),
     role: "follower",
     term: 0,
     leader: null,

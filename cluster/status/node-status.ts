@@ -12,6 +12,8 @@ export type NodeStatus = {
   readonly name: string;
   readonly id: number;
   readonly pid: number;
+  /** The number of nodes in its process, if there are others. Processor times, memory and threads are then those of all of them. */
+  readonly processNodes?: number;
   readonly role: "follower" | "candidate" | "leader";
   readonly term: number;
   /** Id of the leader that it follows, or its own. */

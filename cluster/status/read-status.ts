@@ -21,6 +21,7 @@ const statusSchema = object(
     name: text,
     id: count,
     pid: count,
+    processNodes: count,
     role: { enum: ["follower", "candidate", "leader"] },
     term: count,
     leader: { anyOf: [count, { type: "null" }] },
@@ -63,6 +64,7 @@ const statusSchema = object(
     ),
   },
   [
+    "processNodes",
     "busy",
     "layout",
     "layoutReason",

@@ -8,6 +8,7 @@ import { stateFaults } from "../http/readiness.ts";
 import { expiryWarning } from "../tls/expiry.ts";
 import { clockWarning } from "./clock-warning.ts";
 import type { NodeStatus } from "./node-status.ts";
+import { sharedProcessLines } from "./shared-process-lines.ts";
 import { showBytes } from "./show-bytes.ts";
 import { adviceOnSlowness } from "./slowness.ts";
 
@@ -102,6 +103,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
   const titles = paint(line(columns.map(({ title }) => title)), "bold");
   const body = rows.map((row, i) => paint(line(cells[i] ?? []), colourOf(row)));
   const further = [
+    ...sharedProcessLines(rows),
     ...configurations(rows),
     ...keptResults(rows),
     ...quotas(rows).map((text) => (text.startsWith("WARNING") ? paint(text, "yellow") : text)),

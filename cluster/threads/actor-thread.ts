@@ -1,12 +1,13 @@
-/** The entry point of every thread: runs its actors with their real I/O, and loads nothing else. */
-import { workerData } from "node:worker_threads";
+/** The entry point of every thread: runs the actors that it is sent with their real I/O, and loads nothing else. */
+import { parentPort, workerData } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
 import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { runSlow, runSoon } from "../../transport/turn.ts";
-import type { Boot, Control, ThreadBoot } from "./boot.ts";
-import { exposeActor } from "./expose-actor.ts";
+import type { Boot, Control, ThreadBoot, ThreadData } from "./boot.ts";
+import { endThread, exposeActor } from "./expose-actor.ts";
 import { mayBlock } from "./layout.ts";
+import { createSharedParts } from "./shared-parts.ts";
 import { readThreadsCpuMs } from "./thread-cpu.ts";
 
 type Host = (boot: Boot) => Control | Promise<Control>;
@@ -22,26 +23,28 @@ const hosts: { readonly [Name in ActorName]: () => Promise<{ host: Host }> } = {
 
 const deferOf = (actor: ActorName): typeof runSoon => (mayBlock.has(actor) ? runSlow : runSoon);
 
-const { name, setup, seats, localEdges }: ThreadBoot = workerData;
-nameThread(name);
-const portsOf = new Map<ActorName, Map<ActorName, Port>>();
-for (const { actor, ports } of seats) {
-  portsOf.set(actor, new Map([...ports].map(([other, port]) => [other, threadPort(port)])));
-}
-for (const [a, b] of localEdges) {
-  const [portOfA, portOfB] = localPorts(deferOf(a), deferOf(b));
-  portsOf.get(a)?.set(b, portOfA);
-  portsOf.get(b)?.set(a, portOfB);
-}
-for (const { actor, notes, control } of seats) {
-  const { host } = await hosts[actor]();
-  const hosted = await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes });
-  const status: Control["status"] = async () => {
-    const [own, threadsCpuMs] = await Promise.all([
-      hosted.status(),
-      readThreadsCpuMs(name.slice(setup.name.length + 1)),
-    ]);
-    return { ...own, threadsCpuMs };
-  };
-  exposeActor({ ...hosted, status }, control);
+const { owner, name }: ThreadData = workerData;
+nameThread(`${owner}/${name}`);
+const shared = createSharedParts(owner);
+parentPort?.on("message", (boot: ThreadBoot) => startActors(boot).catch(endThread));
+
+async function startActors({ setup, seats, localEdges }: ThreadBoot): Promise<void> {
+  const portsOf = new Map<ActorName, Map<ActorName, Port>>();
+  for (const { actor, ports } of seats) {
+    portsOf.set(actor, new Map([...ports].map(([other, port]) => [other, threadPort(port)])));
+  }
+  for (const [a, b] of localEdges) {
+    const [portOfA, portOfB] = localPorts(deferOf(a), deferOf(b));
+    portsOf.get(a)?.set(b, portOfA);
+    portsOf.get(b)?.set(a, portOfB);
+  }
+  for (const { actor, notes, control } of seats) {
+    const { host } = await hosts[actor]();
+    const hosted = await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes, shared });
+    const status: Control["status"] = async () => {
+      const [own, threadsCpuMs] = await Promise.all([hosted.status(), readThreadsCpuMs(name)]);
+      return { ...own, threadsCpuMs };
+    };
+    exposeActor({ ...hosted, status }, control);
+  }
 }

@@ -62,13 +62,14 @@ type Progress = {
   waiters: readonly { readonly index: LogIndex; readonly resolve: () => void }[];
 };
 
-export function host({ setup, ports, notes }: Boot): ApplierControl {
+export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
   const progress: Progress = { running: undefined, waiters: [] };
   const warn: Warn = (text) => notes.postMessage({ level: "warn", text, facts: {} });
   const applyTimes = createHistogram(0.000125, 18);
   const receiveOne = timed((mail) => receiveMail(progress, mail), applyTimes);
-  const receiveNow =
-    setup.layout === "single" ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne;
+  // Nodes that share a process cannot choose another layout, and their launch leaves no trace in the folder.
+  const mayChangeLayout = setup.layout === "single" && setup.processNodes === undefined;
+  const receiveNow = mayChangeLayout ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne;
   const loader =
     setup.application &&
     createVersionLoader(setup.application.path, (text, missing) => {
@@ -78,6 +79,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     });
   const signed: SignedPool = createSignedPool({
     setup,
+    shared: shared.signed,
     warn,
     prepare: (segments) => loader && loadVersionsIn(loader, segments),
     deliver: (mail) => shell.deliver(mail),
@@ -164,7 +166,7 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
       own.statementsTimer?.stop();
       shell.close();
       own.spill.close();
-      await closeSignedPool(own.signed);
+      await Promise.all([closeSignedPool(own.signed), own.files.close()]);
     },
   };
 }

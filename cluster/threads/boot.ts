@@ -11,6 +11,7 @@ import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
 import type { ConfigurationProof, Digest, LogIndex, NodeId, Origin } from "../../wire/types.ts";
+import type { SharedParts } from "./shared-parts.ts";
 
 /** A node's setup, resolved and checked. Its actors start from it. Times are in milliseconds. */
 export type NodeSetup = {
@@ -42,6 +43,8 @@ export type NodeSetup = {
   readonly verifierThreads: number;
   readonly layout: Layout;
   readonly layoutReason: string;
+  /** The number of nodes in its process, if there are others. */
+  readonly processNodes?: number;
   readonly keyFile: string;
   readonly passphraseCommand?: string | undefined;
   readonly secretSeed: Uint8Array;
@@ -78,6 +81,7 @@ export type Boot = {
   readonly ports: ReadonlyMap<ActorName, Port>;
   /** For log lines. */
   readonly notes: MessagePort;
+  readonly shared: SharedParts;
 };
 
 /** An actor's ends of the channels to other threads. */
@@ -90,9 +94,11 @@ export type Seat = {
   readonly control: MessagePort;
 };
 
-/** `workerData` of a thread. */
+/** `workerData` of a thread: the name of its owner, and its name in the layout. */
+export type ThreadData = { readonly owner: string; readonly name: string };
+
+/** The message that starts one node's actors on a thread. */
 export type ThreadBoot = {
-  readonly name: string;
   readonly setup: NodeSetup;
   readonly seats: readonly Seat[];
   /** Pairs of its actors that exchange messages. */
@@ -110,7 +116,7 @@ export type ActorStatus = {
 /** The calls that the main thread makes to an actor, over Comlink. */
 export type Control = {
   status(): Promise<ActorStatus>;
-  /** Ends I/O and resolves when nothing is left to do. */
+  /** Ends I/O and resolves when nothing is left to do. Other nodes may keep the thread, so it frees every timer, socket and file. */
   stop(): Promise<void>;
 };
 

@@ -2,14 +2,13 @@
  * Starts a node's actors on their threads and connects them. The main thread only starts, stops and asks them; messages go directly from
  * actor to actor.
  */
-import { extname } from "node:path";
-import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { type Remote, wrap } from "comlink";
 import type { ActorName } from "../../actors/mailbox.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
-import type { Controls, NodeSetup, Note, Seat, ThreadBoot } from "./boot.ts";
+import type { Controls, NodeSetup, Note, Seat } from "./boot.ts";
 import { actorNames, edges, type ThreadPlan, threadsOf } from "./layout.ts";
+import { createThreadOwner, type ThreadOwner, useThread } from "./thread-owner.ts";
 
 export type Crew = {
   /** Comlink proxies; referenced here, since calls of a garbage-collected proxy are lost. */
@@ -18,8 +17,10 @@ export type Crew = {
   readonly failed: Promise<never>;
   /** Seconds that each thread was busy since its start, without the verifier's threads, which the receiver starts. */
   readonly busySeconds: () => Record<string, number>;
-  /** Ends every thread at once. */
+  /** Ends the actors wherever they are, by ending their threads. A thread that other nodes use ends when these have stopped too. */
   readonly terminate: () => Promise<void>;
+  /** To be called instead of `terminate` when all actors have stopped: other nodes then keep the threads. */
+  readonly release: () => Promise<void>;
 };
 
 /** Makes a channel for each pair of actors that exchange messages between threads; returns the ports of each actor. */
@@ -36,11 +37,14 @@ function connectThreads(
   return ports;
 }
 
-export function startCrew(setup: NodeSetup, onNote: (note: Note) => void): Crew {
+export function startCrew(
+  setup: NodeSetup,
+  onNote: (note: Note) => void,
+  owner: ThreadOwner = createThreadOwner([setup.name]),
+): Crew {
   const plans = threadsOf(setup.layout);
   const threadOf = new Map(plans.flatMap((plan) => plan.actors.map((actor) => [actor, plan] as const)));
   const ports = connectThreads(threadOf);
-  let terminating = false;
   const mainPorts: MessagePort[] = [];
   const { promise: failed, reject } = Promise.withResolvers<never>();
   // Without this handler a rejection that nobody awaits would crash the process.
@@ -57,26 +61,20 @@ export function startCrew(setup: NodeSetup, onNote: (note: Note) => void): Crew 
     }),
   );
 
-  const workers = plans.map((plan) => {
-    const name = `${setup.name}/${plan.name}`;
+  const uses = plans.map((plan) => {
     const own = plan.actors.flatMap((actor) => seats.get(actor)?.seat ?? []);
     const localEdges = edges.filter((edge) => edge.every((actor) => threadOf.get(actor) === plan));
-    const workerData: ThreadBoot = { name, setup, seats: own, localEdges };
-    const worker = new Worker(new URL(`./actor-thread${extname(import.meta.filename)}`, import.meta.url), {
-      name,
-      workerData,
-      resourceLimits: threadMemory,
-      transferList: own.flatMap((seat) => [...seat.ports.values(), seat.notes, seat.control]),
+    return useThread(owner, plan.name, { setup, seats: own, localEdges }, (error, hasThrown) => {
+      const thread = plans.length === 1 && hasThrown ? "" : `${plan.name}: `;
+      // The error does not say which node's actor has thrown it.
+      const where = owner.nodes > 1 ? `one of the ${owner.nodes} nodes of this process has failed: ` : thread;
+      reject(new Error(`${where}${error.message}`, { cause: error }));
     });
-    const where = plans.length === 1 ? "" : `${plan.name}: `;
-    worker.on("error", (error: Error) => {
-      if (!terminating) reject(new Error(`${where}${error.message}`, { cause: error }));
-    });
-    worker.on("exit", (code) => {
-      if (!terminating) reject(new Error(`${plan.name}: its thread ended with code ${code}`));
-    });
-    return worker;
   });
+  const leave = async (hasStopped: boolean): Promise<void> => {
+    await Promise.all(uses.map((use) => use.leave(hasStopped)));
+    for (const port of mainPorts) port.close();
+  };
 
   function controlOf<Name extends ActorName>(actor: Name): Remote<Controls[Name]> {
     const seat = seats.get(actor);
@@ -94,14 +92,8 @@ export function startCrew(setup: NodeSetup, onNote: (note: Note) => void): Crew 
       sender: controlOf("sender"),
     },
     failed,
-    busySeconds: () =>
-      Object.fromEntries(
-        plans.map(({ name }, i) => [name, (workers[i]?.performance.eventLoopUtilization().active ?? 0) / 1000]),
-      ),
-    terminate: async () => {
-      terminating = true;
-      await Promise.all(workers.map((worker) => worker.terminate()));
-      for (const port of mainPorts) port.close();
-    },
+    busySeconds: () => Object.fromEntries(plans.map(({ name }, i) => [name, uses[i]?.busySeconds() ?? 0])),
+    terminate: () => leave(false),
+    release: () => leave(true),
   };
 }

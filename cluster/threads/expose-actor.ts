@@ -14,6 +14,13 @@ export function exposeActor(control: Control, port: MessagePort): void {
   expose(Object.fromEntries(calls), endpointOf(port));
 }
 
+/** Throws the error outside of any promise, where nothing catches it. */
+export function endThread(error: unknown): void {
+  queueMicrotask(() => {
+    throw error;
+  });
+}
+
 type Call = (...args: readonly unknown[]) => Promise<unknown>;
 
 function fatalIfItFails(control: Control, method: Call): Call {
@@ -21,10 +28,7 @@ function fatalIfItFails(control: Control, method: Call): Call {
     try {
       return await Reflect.apply(method, control, args);
     } catch (error) {
-      // Thrown outside of any promise, where nothing catches it.
-      queueMicrotask(() => {
-        throw error;
-      });
+      endThread(error);
       // The caller learns of it when the thread ends, with the thread's name.
       return new Promise<never>(() => undefined);
     }

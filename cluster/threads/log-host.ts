@@ -18,6 +18,7 @@ import { createHistogram, durationsOf, type Histogram, observe } from "../status
 import type { Boot, LogControl, Note } from "./boot.ts";
 import { loadFromCheckpoint, startHistoryCheck } from "./history-check.ts";
 import { archiveFolderOf, startPruning } from "./pruning.ts";
+import { sharedPart } from "./shared-parts.ts";
 
 /**
  * Entries in one answer to a node that catches up. Each answer waits for its turn on every thread between two nodes; with fewer entries,
@@ -54,7 +55,7 @@ function reachedAfter(before: Required<Reached>, { term, commit, base, configure
   };
 }
 
-export function host({ setup, ports, notes }: Boot): LogControl {
+export function host({ setup, ports, notes, shared }: Boot): LogControl {
   let store: Store | undefined;
   let state: State | undefined;
   let upkeep: readonly (() => Promise<void>)[] = [];
@@ -83,7 +84,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
     open: async () => {
       const genesis = decodeGenesis(setup.genesis);
       if (!genesis.ok) return genesis;
-      const engine = await loadEngine(setup.engine);
+      const engine = await sharedPart(shared.engines, setup.engine, loadEngine);
       const opened = openStore({
         file: setup.storeFile,
         genesis: genesis.value,

@@ -1,10 +1,14 @@
-/** The receiver's side of the reader: starts its thread at the first question, and passes questions and answers. */
+/** The receiver's side of the reader: starts it at the first question, and passes questions and answers. */
 import { extname } from "node:path";
-import { Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { keyOf, type Mail, type Question } from "../../actors/reader.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import { stopDamaged } from "./history-check.ts";
-import type { FromReader, ReaderBoot } from "./reader-thread.ts";
+import type { FromReader, ReaderBoot, ReaderSetup } from "./reader-thread.ts";
+import type { SharedParts } from "./shared-parts.ts";
+
+/** The thread of all readers of a process, and the functions that report its failure. */
+export type ReaderThread = { readonly worker: Worker; readonly onError: Set<(error: Error) => void> };
 
 export type ReaderLink = {
   /** Replaces an earlier question of the same client that was not passed on. */
@@ -16,7 +20,8 @@ export type ReaderLink = {
 };
 
 type Config = {
-  readonly setup: ReaderBoot;
+  readonly setup: ReaderSetup;
+  readonly shared: Pick<SharedParts, "owner" | "reader">;
   readonly reply: (connection: number, frame: Uint8Array) => void;
   readonly warn: (text: string) => void;
 };
@@ -24,33 +29,50 @@ type Config = {
 /** How long clients get no answers after the reader has failed. Unless its log is damaged, the node goes on. */
 const restartMs = 10_000;
 
-export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
-  let worker: Worker | undefined;
+function startReaderThread(shared: Config["shared"]): ReaderThread {
+  const name = `${shared.owner}/reader`;
+  const file = new URL(`./reader-thread${extname(import.meta.filename)}`, import.meta.url);
+  const worker = new Worker(file, { name, workerData: { name }, resourceLimits: threadMemory });
+  const thread: ReaderThread = { worker, onError: new Set() };
+  worker.on("error", (error: Error) => {
+    for (const report of thread.onError) report(error);
+  });
+  worker.on("exit", () => {
+    shared.reader = undefined;
+  });
+  shared.reader = thread;
+  return thread;
+}
+
+export function createReaderLink({ setup, shared, reply, warn }: Config): ReaderLink {
+  let thread: ReaderThread | undefined;
+  let port: MessagePort | undefined;
   let failedAt = Number.NEGATIVE_INFINITY;
   let isTaking = false;
   let closing = false;
   const waiting = new Map<number, Question>();
   const closed: Mail[] = [];
+  const onError = (error: Error): void => warn(`clients cannot follow the log here: ${error.message}`);
 
-  function begin(): Worker {
+  function begin(): MessagePort {
     const { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax } = setup;
-    const workerData: ReaderBoot = { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax };
-    const begun = new Worker(new URL(`./reader-thread${extname(import.meta.filename)}`, import.meta.url), {
-      name: `${name}/reader`,
-      workerData,
-      resourceLimits: threadMemory,
-    });
+    const { port1: begun, port2 } = new MessageChannel();
+    const boot: ReaderBoot = {
+      setup: { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax },
+      port: port2,
+    };
+    thread = shared.reader ?? startReaderThread(shared);
+    thread.onError.add(onError);
+    thread.worker.postMessage(boot, [port2]);
     begun.on("message", (message: FromReader) => {
       if (message !== "taken" && "reason" in message) return stopDamaged(setup, message);
       if (message !== "taken") return reply(message.connection, message.frame);
       isTaking = false;
       return pass();
     });
-    begun.on("error", (error: Error) => {
-      if (!closing) warn(`clients cannot follow the log here: ${error.message}`);
-    });
-    begun.on("exit", () => {
-      worker = undefined;
+    // The end of the thread closes it too.
+    begun.on("close", () => {
+      port = undefined;
       isTaking = false;
       failedAt = performance.now();
     });
@@ -61,9 +83,9 @@ export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
   function pass(): void {
     if (isTaking || closing || waiting.size + closed.length === 0 || performance.now() - failedAt < restartMs) return;
     isTaking = true;
-    worker ??= begin();
+    port ??= begin();
     const requests = waiting.values().map((question): Mail => ({ kind: "request", question }));
-    worker.postMessage([...requests, ...closed.splice(0)]);
+    port.postMessage([...requests, ...closed.splice(0)]);
     waiting.clear();
   }
 
@@ -73,14 +95,15 @@ export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
       pass();
     },
     forget: (connection) => {
-      if (worker !== undefined) closed.push({ kind: "closed", connection });
+      if (port !== undefined) closed.push({ kind: "closed", connection });
       pass();
     },
     close: async () => {
       closing = true;
-      const running = worker;
+      thread?.onError.delete(onError);
+      const running = port;
       if (running === undefined) return;
-      const ended = new Promise((resolve) => running.once("exit", resolve));
+      const ended = new Promise((resolve) => running.once("close", resolve));
       running.postMessage("stop");
       await ended;
     },

@@ -1,5 +1,5 @@
-/** The entry point of the reader's thread. The receiver starts it when the first client asks for the log. */
-import { parentPort, workerData } from "node:worker_threads";
+/** The entry point of the readers' thread. A receiver starts it when the first client asks for the log, and each node gets a reader on it. */
+import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { answerBytesMax, type Mail, receive, start } from "../../actors/reader.ts";
 import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
@@ -12,55 +12,62 @@ import { nameThread } from "../../pools/name-thread.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { NodeSetup } from "./boot.ts";
 
-export type ReaderBoot = Pick<
+export type ReaderSetup = Pick<
   NodeSetup,
   "name" | "self" | "cluster" | "dataFolder" | "storeFile" | "secretSeed" | "servedBytesMax"
 >;
 
-/** What the thread sends: a frame for a connection, damage in the log, or that it has taken the last questions. */
+/** Starts a node's reader, which talks through `port` and closes it at its end. */
+export type ReaderBoot = { readonly setup: ReaderSetup; readonly port: MessagePort };
+
+/** What a reader sends: a frame for a connection, damage in the log, or that it has taken the last questions. */
 export type FromReader = { readonly connection: number; readonly frame: Uint8Array<ArrayBuffer> } | Flaw | "taken";
 
-const { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax }: ReaderBoot = workerData;
-nameThread(`${name}/reader`);
+nameThread(workerData.name);
 lowerPriority();
-const port = parentPort;
-if (port === null) throw new Error("the reader runs on a thread of its own");
+if (parentPort === null) throw new Error("the reader runs on a thread of its own");
 // It signs one answer at a time, so an engine for batches would only take memory.
 const engine = await loadEngine("openssl");
-const log = openLogReader(storeFile, cluster);
-let timer: NodeJS.Timeout | undefined;
-const post = (message: FromReader, transfer: ArrayBuffer[] = []): void => port.postMessage(message, transfer);
-const state = start(
-  { self, cluster, hash: sha256, version: junoVersion(), rules: newestRules, servedBytesMax },
-  {
-    commitIndex: log.commitIndex,
-    configurations: (from) => log.changesAbove(from, answerBytesMax),
-    read: (from, entriesMax, bytesMax) => {
-      try {
-        return log.read(from, entriesMax, bytesMax);
-      } catch (error) {
-        if (error instanceof DamagedEntry) post(error.flaw);
-        throw error;
-      }
+const version = junoVersion();
+parentPort.on("message", runReader);
+
+function runReader({ setup, port }: ReaderBoot): void {
+  const { self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax } = setup;
+  const log = openLogReader(storeFile, cluster);
+  let timer: NodeJS.Timeout | undefined;
+  const post = (message: FromReader, transfer: ArrayBuffer[] = []): void => port.postMessage(message, transfer);
+  const state = start(
+    { self, cluster, hash: sha256, version, rules: newestRules, servedBytesMax },
+    {
+      commitIndex: log.commitIndex,
+      configurations: (from) => log.changesAbove(from, answerBytesMax),
+      read: (from, entriesMax, bytesMax) => {
+        try {
+          return log.read(from, entriesMax, bytesMax);
+        } catch (error) {
+          if (error instanceof DamagedEntry) post(error.flaw);
+          throw error;
+        }
+      },
+      readSnapshot: (index, chunk) => readSnapshotPart(dataFolder, index, chunk),
+      sign: (input) => engine.sign(input, secretSeed),
+      reply: (connection, frame) =>
+        post({ connection, frame: frame as Uint8Array<ArrayBuffer> }, [frame.buffer as ArrayBuffer]),
+      now: () => performance.now(),
+      later: (ms) => {
+        clearTimeout(timer);
+        timer = setTimeout(() => receive(state, { kind: "later" }), ms);
+      },
     },
-    readSnapshot: (index, chunk) => readSnapshotPart(dataFolder, index, chunk),
-    sign: (input) => engine.sign(input, secretSeed),
-    reply: (connection, frame) =>
-      post({ connection, frame: frame as Uint8Array<ArrayBuffer> }, [frame.buffer as ArrayBuffer]),
-    now: () => performance.now(),
-    later: (ms) => {
+  );
+  port.on("message", (message: readonly Mail[] | "stop") => {
+    if (message === "stop") {
       clearTimeout(timer);
-      timer = setTimeout(() => receive(state, { kind: "later" }), ms);
-    },
-  },
-);
-port.on("message", (message: readonly Mail[] | "stop") => {
-  if (message === "stop") {
-    clearTimeout(timer);
-    log.close();
-    port.close();
-    return;
-  }
-  for (const mail of message) receive(state, mail);
-  post("taken");
-});
+      log.close();
+      port.close();
+      return;
+    }
+    for (const mail of message) receive(state, mail);
+    post("taken");
+  });
+}

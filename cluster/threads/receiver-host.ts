@@ -8,7 +8,7 @@ import { describe, type Io, receive, type State, start } from "../../actors/rece
 import { runShell } from "../../actors/runtime/shell.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
-import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
+import { startVerifierPool, verifierOn } from "../../pools/piscina-verifier.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type BatchVerdict, checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
@@ -33,6 +33,7 @@ import {
   type Sockets,
   socketsOf,
 } from "./receiver-connections.ts";
+import { type SharedParts, sharedPart } from "./shared-parts.ts";
 
 /**
  * Batches of up to so many signatures are checked on this thread rather than in the pool: passing a task to the pool and back costs
@@ -52,6 +53,7 @@ const priorityOf: Readonly<Record<LaneName, Lane>> = {
 
 type HostState = {
   readonly setup: NodeSetup;
+  readonly shared: SharedParts;
   readonly connections: ReceiverConnections;
   /** Those of `connections`. */
   readonly sockets: Sockets;
@@ -80,7 +82,7 @@ type HostState = {
   stopping: boolean;
 };
 
-export function host({ setup, ports, notes }: Boot): ReceiverControl {
+export function host({ setup, ports, notes, shared }: Boot): ReceiverControl {
   const deliver = (mail: Mailbox["receiver"]): void => {
     if (mail.kind === "frame" && mail.entrance === "peer") beginIntervalIfDue(own);
     if (mail.kind === "closed" && isOfClient(mail.connection)) own.reader.forget(mail.connection);
@@ -89,11 +91,13 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
   const connections = createConnections(setup, deliver);
   const own: HostState = {
     setup,
+    shared,
     connections,
     sockets: socketsOf(connections),
     clientsThread: undefined,
     reader: createReaderLink({
       setup,
+      shared,
       reply: (connection, frame) => socketsFor(own, connection).reply(connection, frame),
       warn: (text) => notes.postMessage({ level: "warn", text, facts: {} }),
     }),
@@ -145,6 +149,7 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
       ]);
       await own.verifier?.close();
       shell.close();
+      clearTimeout(own.laterTimer);
     },
   };
 }
@@ -227,8 +232,8 @@ async function startListening(
   inForce: InForce,
   commitIndex: LogIndex,
 ): ReturnType<ReceiverControl["listen"]> {
-  const { setup, connections } = own;
-  const { self, cluster, commandsWaitingMax, name } = setup;
+  const { setup, shared, connections } = own;
+  const { self, cluster, commandsWaitingMax, engine, verifierThreads: threads } = setup;
   const members = membersOf(sha256, checksFor(cluster), inForce);
   const findsHints = setup.engine === "simd";
   const limits = {
@@ -242,12 +247,9 @@ async function startListening(
   own.state = state;
   for (const mail of own.early.splice(0)) for (const post of receive(state, mail)) own.send(post);
   try {
-    own.engine = await loadEngine(setup.engine);
-    own.verifier = await startPiscinaVerifier({
-      engine: setup.engine,
-      threads: setup.verifierThreads,
-      name: `${name}/verify`,
-    });
+    own.engine = await sharedPart(shared.engines, engine, loadEngine);
+    const startPool = () => startVerifierPool({ engine, threads, name: `${shared.owner}/verify` });
+    own.verifier = verifierOn(await sharedPart(shared.verifiers, `${engine} ${threads}`, startPool));
     const peers = await openListener(connections, "peer", setup.listenPeers);
     own.listeners = [peers];
     return { ok: true, value: { peers: formatAddress(peers.address), clients: await listenForClients(own) } };

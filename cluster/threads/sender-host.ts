@@ -11,9 +11,10 @@ import { seal } from "../../wire/signature-input.ts";
 import type { NodeId } from "../../wire/types.ts";
 import type { Boot, SenderControl } from "./boot.ts";
 import { closeLinks, createPeerLinks, followConfiguration } from "./peer-links.ts";
+import { sharedPart } from "./shared-parts.ts";
 
-export async function host({ setup, ports, notes }: Boot): Promise<SenderControl> {
-  const engine = await loadEngine(setup.engine);
+export async function host({ setup, ports, notes, shared }: Boot): Promise<SenderControl> {
+  const engine = await sharedPart(shared.engines, setup.engine, loadEngine);
   const { cluster, self } = setup;
   const sign = (message: Uint8Array): Uint8Array => engine.sign(message, setup.secretSeed);
   const links = createPeerLinks({

@@ -19,9 +19,15 @@ import { runSlow } from "../../transport/turn.ts";
 import type { Entries, Segment } from "../../wire/entries.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
 import type { NodeSetup } from "./boot.ts";
+import { sharedPart } from "./shared-parts.ts";
 import type { SignedReply, SignedTask, SignedWorkerData } from "./signed-thread.ts";
 
+/** Threads, and the pools of the nodes that use them. */
+export type SignedThreads = { readonly piscina: Piscina<SignedTask, SignedReply>; readonly users: Set<SignedPool> };
+
 type SignedPoolConfig = {
+  /** The threads that pools on this thread have started, by their settings. */
+  readonly shared?: Map<string, SignedThreads>;
   readonly setup: Pick<NodeSetup, "engine" | "cluster" | "self" | "verifierThreads">;
   readonly warn: (text: string) => void;
   /** Gives the applier mail that was held back, and has handled it when it returns. */
@@ -41,6 +47,7 @@ type Held = {
 };
 
 export type SignedPool = SignedPoolConfig & {
+  readonly shared: Map<string, SignedThreads>;
   threads: Piscina<SignedTask, SignedReply> | undefined;
   isEnded: boolean;
   readonly held: Held[];
@@ -55,14 +62,18 @@ type Books = Pick<Applier, "clients" | "spent">;
 const rowsPerThreadMin = 8;
 
 export function createSignedPool(config: SignedPoolConfig): SignedPool {
-  return { ...config, threads: undefined, isEnded: false, held: [], current: undefined };
+  return { shared: new Map(), ...config, threads: undefined, isEnded: false, held: [], current: undefined };
 }
 
 /** Mail that is still held is lost. */
 export async function closeSignedPool(pool: SignedPool): Promise<void> {
   pool.isEnded = true;
   pool.held.length = 0;
-  await pool.threads?.destroy();
+  for (const [key, { piscina, users }] of pool.shared) {
+    if (!users.delete(pool) || users.size > 0) continue;
+    pool.shared.delete(key);
+    await piscina.destroy();
+  }
 }
 
 /** To be called with all mail before the applier gets it. True if the pool keeps it, to deliver it later. */
@@ -150,22 +161,38 @@ function deliverFirst(pool: SignedPool): void {
 
 function threadsOf(pool: SignedPool): SignedPool["threads"] {
   if (pool.threads !== undefined) return pool.threads;
-  const { engine, cluster, self, verifierThreads: threads } = pool.setup;
-  const workerData: SignedWorkerData = { engine, cluster, name: `node${self}/verify` };
-  const file = new URL(`./signed-thread${extname(import.meta.filename)}`, import.meta.url);
+  const { engine, cluster, verifierThreads } = pool.setup;
+  const key = `${Buffer.from(cluster).toString("hex")} ${engine} ${verifierThreads}`;
   try {
-    pool.threads = createThreadPool<SignedTask, SignedReply>({ file, name: "verifySigned", threads, workerData });
-    pool.threads.on("error", (error: unknown) => fail(pool, error));
+    const { piscina, users } = sharedPart(pool.shared, key, () => startThreads(pool.setup));
+    users.add(pool);
+    pool.threads = piscina;
   } catch (error) {
     fail(pool, error);
   }
   return pool.threads;
 }
 
+function startThreads({ engine, cluster, self, verifierThreads: threads }: SignedPool["setup"]): SignedThreads {
+  const workerData: SignedWorkerData = { engine, cluster, name: `node${self}/verify` };
+  const file = new URL(`./signed-thread${extname(import.meta.filename)}`, import.meta.url);
+  const piscina = createThreadPool<SignedTask, SignedReply>({ file, name: "verifySigned", threads, workerData });
+  const users = new Set<SignedPool>();
+  piscina.on("error", (error: unknown) => {
+    for (const pool of users) fail(pool, error);
+  });
+  return { piscina, users };
+}
+
 function fail(pool: SignedPool, error: unknown): void {
   if (pool.isEnded) return;
   pool.isEnded = true;
   pool.warn(`the applier checks end users' signatures itself from now on: ${because(error)}`);
-  // This rejects all open tasks, so their mail is delivered.
-  pool.threads?.destroy().catch(() => undefined);
+  for (const [key, { piscina, users }] of pool.shared) {
+    if (!users.has(pool)) continue;
+    pool.shared.delete(key);
+    for (const other of users) fail(other, error);
+    // This rejects all open tasks, so their mail is delivered.
+    piscina.destroy().catch(() => undefined);
+  }
 }

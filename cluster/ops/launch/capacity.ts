@@ -2,18 +2,23 @@
 import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { flawOfOpenFiles, openFilesLimit } from "../../../config/open-files.ts";
-import { usableProcessors } from "../../../config/processors.ts";
-import { sharedProcessors } from "../../../config/shared-processors.ts";
 import { showBytes } from "../../status/show-bytes.ts";
+import { timeoutScaleIn } from "./process-groups.ts";
 
 export type Capacity = { readonly memoryBytes: number; readonly openFiles: number };
 
 /** The memory of a new node without the program's code, which all nodes share: after its start, and under a flood of the demo's transfers. */
 const idleBytes = 64 * 2 ** 20;
 const floodedBytes = 176 * 2 ** 20;
+/** The same for each further node of a process. The first ones also enlarge the room for young objects. */
+const sharingBytes = { idle: 4 * 2 ** 20, flooded: 24 * 2 ** 20 } as const;
 /** For each node, the launcher has three pipes, a log and a control socket. A node needs fewer files for each peer. */
 const filesPerNode = 5;
 const ownFiles = 40;
+/** A node in a shared process has both connections of each peer open, and these files: its store, its lock and its listeners. */
+const filesOfNode = 16;
+/** A gateway and a few programs. */
+const usualClients = 4;
 
 export function capacityHere(): Capacity {
   const limit = process.constrainedMemory() || Number.POSITIVE_INFINITY;
@@ -28,19 +33,43 @@ function availableBytes(): number {
 }
 
 /** Why this many nodes cannot even start, with the fix; undefined if they can. */
-export function flawOfCapacity(nodes: number, { memoryBytes, openFiles }: Capacity): string | undefined {
+export function flawOfCapacity(
+  nodes: number,
+  { memoryBytes, openFiles }: Capacity,
+  processes: number = nodes,
+): string | undefined {
   const purpose = nodes === 1 ? "running a node" : `running ${nodes} nodes`;
-  if (nodes * idleBytes <= memoryBytes) return flawOfOpenFiles(purpose, ownFiles + nodes * filesPerNode, openFiles);
-  return `${purpose} needs at least ${showBytes(nodes * idleBytes)} of memory, but ${showBytes(memoryBytes)} is available; free some, or use fewer nodes`;
+  const needed = processes * idleBytes + (nodes - processes) * sharingBytes.idle;
+  if (needed > memoryBytes)
+    return `${purpose} needs at least ${showBytes(needed)} of memory, but ${showBytes(memoryBytes)} is available; free some, or use fewer nodes`;
+  return (
+    flawOfOpenFiles(purpose, ownFiles + nodes * filesPerNode, openFiles) ??
+    flawOfSharedFiles(nodes, processes, usualClients, openFiles)
+  );
+}
+
+/** The limit of open files applies to each process, so to all its nodes together. */
+export function flawOfSharedFiles(
+  nodes: number,
+  processes: number,
+  clients: number,
+  openFiles?: number,
+): string | undefined {
+  if (processes >= nodes) return undefined;
+  const sharing = Math.ceil(nodes / processes);
+  const needed = ownFiles + sharing * (2 * (nodes - 1) + clients + filesOfNode);
+  const flaw = flawOfOpenFiles(`running ${sharing} of ${nodes} nodes in one process`, needed, openFiles);
+  return flaw && `${flaw}, or use more --processes`;
 }
 
 /** Undefined if the memory also suffices under load. */
-export function memoryWarning(nodes: number, { memoryBytes }: Capacity): string | undefined {
-  if (nodes * floodedBytes <= memoryBytes) return undefined;
-  return `under load, this cluster needs about ${showBytes(nodes * floodedBytes)} of memory, but ${showBytes(memoryBytes)} is available`;
+export function memoryWarning(nodes: number, { memoryBytes }: Capacity, processes: number = nodes): string | undefined {
+  const needed = processes * floodedBytes + (nodes - processes) * sharingBytes.flooded;
+  if (needed <= memoryBytes) return undefined;
+  return `under load, this cluster needs about ${showBytes(needed)} of memory, but ${showBytes(memoryBytes)} is available`;
 }
 
 /** The factor for the launcher's waits. Many nodes take longer to start and to stop, and each status costs them processor time. */
-export function waitScale(nodes: number): number {
-  return sharedProcessors(nodes, usableProcessors())?.timeoutScale ?? 1;
+export function waitScale(nodes: number, processes: number = Number.POSITIVE_INFINITY): number {
+  return timeoutScaleIn(nodes, processes);
 }

@@ -5,13 +5,16 @@ import { fileURLToPath } from "node:url";
 import { because } from "../../../config/files/because.ts";
 import { readNodeConfig } from "../../../config/node-config.ts";
 import type { Environment } from "../../../config/settings/layers.ts";
+import { stopScale } from "../../../config/shared-processors.ts";
 import { gatewayDrainMs } from "../../http/limits.ts";
+import { nodeOfLine } from "../../text-log.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { waitScale } from "./capacity.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
 import { isStarted, poll, type Watched } from "./node-polling.ts";
+import { groupName, processGroups } from "./process-groups.ts";
 import { type End, type Supervisor, supervise } from "./supervisor.ts";
 
 export type UpOptions = {
@@ -21,13 +24,15 @@ export type UpOptions = {
   readonly gateway?: string;
   /** The environment of the nodes. */
   readonly env: Environment;
+  /** The number of processes that the nodes share. Default: one for each. */
+  readonly processes?: number | undefined;
   /** Stops the cluster in order. */
   readonly stop: AbortSignal;
   /** Kills it. */
   readonly kill?: AbortSignal;
   readonly stdout: Output;
   readonly stderr: Output;
-  /** The program that runs a node when called with `start --config FILE`, and the gateway with `gateway`. Default: the `juno` command. */
+  /** The program that runs nodes when called with `start` and a `--config FILE` for each, and the gateway with `gateway`. Default: the `juno` command. */
   readonly entry?: string;
   readonly backOff?: BackOff;
   /** Milliseconds from SIGTERM to SIGKILL. */
@@ -68,21 +73,19 @@ export async function up(options: UpOptions): Promise<UpReport> {
     if (code !== "ENOSPC" && code !== "EDQUOT") closed.abort();
   };
   for (const output of [options.stdout, options.stderr]) output.on("error", onError);
-  for (const [i, config] of folders.entries()) {
-    const { name = "", config: file = "" } = options.nodes[i] ?? {};
-    if (config.ok)
-      watched.push({
-        name,
-        dataFolder: config.value.node.data,
-        supervisor: superviseProcess(options, view, i, { name, verb: "start", config: file }),
-        status: undefined,
-        before: undefined,
-      });
+  const nodes = folders
+    .filter((config) => config.ok)
+    .map(({ value: { node } }, index) => ({ name: "", config: "", ...options.nodes[index], index, node }));
+  for (const group of processGroups(nodes, options.processes)) {
+    const members = group.map(({ node, ...member }) => ({ ...member, logName: node.name }));
+    const supervisor = superviseProcess(options, view, "start", members);
+    for (const { name, node } of group)
+      watched.push({ name, dataFolder: node.data, supervisor, status: undefined, before: undefined });
   }
-  if (options.gateway !== undefined) {
-    const command = { name: gatewayName, verb: "gateway", config: options.gateway } as const;
-    gateway = superviseProcess(options, view, watched.length, command);
-  }
+  if (options.gateway !== undefined)
+    gateway = superviseProcess(options, view, "gateway", [
+      { name: gatewayName, config: options.gateway, index: watched.length },
+    ]);
   await run(options, watched, gateway, view, AbortSignal.any([options.stop, closed.signal]));
   view.close();
   for (const output of [options.stdout, options.stderr]) output.removeListener("error", onError);
@@ -91,36 +94,60 @@ export async function up(options: UpOptions): Promise<UpReport> {
 
 const gatewayName = "gateway";
 
-type Program = { readonly name: string; readonly verb: "start" | "gateway"; readonly config: string };
+/** A node or the gateway. */
+type Member = {
+  readonly name: string;
+  readonly config: string;
+  /** Its place among the names of the view. */
+  readonly index: number;
+  /** Its name in its log lines, which may differ from that of its folder. */
+  readonly logName?: string;
+};
 
-/** `index` is its place among the names of the view. */
-function superviseProcess(options: UpOptions, view: View, index: number, { name, verb, config }: Program): Supervisor {
+function superviseProcess(
+  options: UpOptions,
+  view: View,
+  verb: "start" | "gateway",
+  members: readonly Member[],
+): Supervisor {
   // In a checkout the gateway removes the types from its page's modules, which Node.js calls experimental.
   const flags = verb === "gateway" ? ["--disable-warning=ExperimentalWarning"] : [];
+  const isShared = members.length > 1;
+  const scale = Math.max(waitScale(options.nodes.length), stopScale(members.length));
   const command = {
-    args: [...flags, options.entry ?? junoEntry(), verb, "--config", config],
-    env: options.env,
+    args: [...flags, options.entry ?? junoEntry(), verb, ...members.flatMap(({ config }) => ["--config", config])],
+    // Only a line of JSON says which node has written it.
+    env: { ...options.env, ...(isShared && { JUNO_LOG_PRETTY: "never" }) },
     backOff: options.backOff ?? backOffDefault,
     // A gateway waits for open requests, and then still answers them.
-    stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000) * waitScale(options.nodes.length),
+    stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000) * scale,
   };
-  const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
-    view.log(undefined, `${name}: its log cannot be written to its file: ${because(error)}`),
-  );
+  const logs = members.map((member) => ({
+    ...member,
+    ...openNodeLog(join(dirname(member.config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
+      view.log(undefined, `${member.name}: its log cannot be written to its file: ${because(error)}`),
+    ),
+  }));
+  const name = groupName(members.map((member) => member.name));
+  const subject = isShared ? `the process of ${name}` : name;
   const supervisor = supervise(command, {
     onLine: (line) => {
-      log.write(line);
-      view.log(index, line);
+      const writer = isShared ? nodeOfLine(line) : undefined;
+      const own = logs.find(({ logName }) => writer !== undefined && logName === writer);
+      // A line of the process itself, such as the reason for its end, concerns all its nodes.
+      for (const log of own === undefined ? logs : [own]) log.write(line);
+      view.log((own ?? logs[0])?.index, line);
     },
     onCrash: ({ how }, livedMs, waitMs) =>
-      view.log(undefined, `${name} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`),
+      view.log(undefined, `${subject} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`),
     onGone: ({ code, how }) => {
+      const wrong = isShared ? "the configuration that it names" : members[0]?.config;
       const next =
-        code === 0 ? "another program or person stopped it" : `correct ${config}, then start the cluster again`;
-      view.log(undefined, `${name} is down and will not be restarted (${how}): ${next}`);
+        code === 0 ? "another program or person stopped it" : `correct ${wrong}, then start the cluster again`;
+      view.log(undefined, `${subject} is down and will not be restarted (${how}): ${next}`);
     },
   });
-  void supervisor.down.then(log.close);
+  for (const log of logs) void supervisor.down.then(log.close);
   return supervisor;
 }
 
@@ -152,7 +179,7 @@ async function run(
   onAbort(stop, onStop);
   if (options.kill !== undefined) onAbort(options.kill, onKill);
   let isLayoutShown = false;
-  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length), () => {
+  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length, options.processes), () => {
     if (!isLayoutShown) isLayoutShown = showLayout(watched, view);
     view.watch(watched, stop.aborted);
   });

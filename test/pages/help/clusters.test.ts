@@ -31,6 +31,11 @@ example("juno up --dir /tmp/seven -n 7 --base-port 0", /7 of 7 nodes answer, lea
   fill: () => ({ "/tmp/seven": "seven" }),
   keepsRunning: true,
 });
+given("no running cluster", startOver);
+example("juno up --dir /tmp/many -n 16 --processes auto --base-port 0", /16 of 16 nodes answer, leader node/, {
+  fill: () => ({ "/tmp/many": "many" }),
+  keepsRunning: true,
+});
 
 given("a folder for four machines", startOver);
 example("juno init --hosts a.example,b.example,c.example,d.example", /node3 127\.0\.0\.4:juno-data/, {
