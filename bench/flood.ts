@@ -112,8 +112,8 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
       row("queue depth", name, "messages", Math.max(...depths));
     }
     const memory = statuses.map(({ rssBytes }) => rssBytes / 2 ** 20);
-    row("memory", "largest node", "MiB", Math.max(...memory));
-    row("memory", "smallest node", "MiB", Math.min(...memory));
+    row("memory", `largest ${memoryHolder(statuses)}`, "MiB", Math.max(...memory));
+    row("memory", `smallest ${memoryHolder(statuses)}`, "MiB", Math.min(...memory));
     const seconds = (sample.atMs - (before?.atMs ?? 0)) / 1000;
     // Counted by the clients, as in the table: the log has no queries, and has the validators' reports.
     if (before !== undefined)
@@ -133,6 +133,11 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
   return rows;
 }
 
+/** Only the memory of a whole process can be measured. */
+function memoryHolder(statuses: readonly NodeStatus[]): "node" | "process" {
+  return statuses.some(({ processNodes }) => processNodes !== undefined) ? "process" : "node";
+}
+
 function answeredIn(sample: Sample | undefined, kind: keyof Answered): number {
   return (sample?.answered ?? []).reduce((sum, counts) => sum + counts[kind], 0);
 }
@@ -142,7 +147,7 @@ function totals(samples: readonly Sample[]): (readonly [metric: string, unit: st
   const [first] = samples.flatMap(({ statuses }) => leaderAmong(statuses) ?? []);
   const last = samples.flatMap(({ statuses }) => statuses).findLast(({ id }) => id === first?.id);
   const always = [
-    ["greatest memory of a node", "MiB", peakMemoryMiB(samples)],
+    [`greatest memory of a ${memoryHolder(samples[0]?.statuses ?? [])}`, "MiB", peakMemoryMiB(samples)],
     ["elections", "terms", electionsIn(samples)],
     ["planned hand-overs", "terms", electionsIn(samples, "planned")],
   ] as const;
@@ -174,7 +179,9 @@ function pictures(file: RunFile): Picture[] {
     "batch size, mean": "Mean batch size of the leader",
     throughput: "Throughput",
     "latency p99": "Latency, p99",
-    "greatest memory of a node": "Greatest memory of a node",
+    ...(ofMetric(summary, "greatest memory of a process").length > 0
+      ? { "greatest memory of a process": "Greatest memory of a process" }
+      : { "greatest memory of a node": "Greatest memory of a node" }),
     ...(ofMetric(summary, "share of queries").length > 0 && {
       "throughput of commands": "Throughput of commands",
       "throughput of queries": "Throughput of queries",

@@ -1,6 +1,8 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
 
 import { scaledLimits } from "../client/client.ts";
+import { capacityHere } from "../cluster/ops/launch/capacity.ts";
+import { processesAdvice } from "../cluster/ops/launch/process-groups.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { equalFloods, floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
@@ -8,8 +10,9 @@ import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
 import { mixedFigures } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { sweepSettings, variantsOf, withOneLayout } from "./harness/sweep.ts";
-import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
+import { type Entrant, estimatedSeconds, memoryOf, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf, singlePanel } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
@@ -58,7 +61,8 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       const row = (metric: string, unit: string, value: number) =>
         rows.push({ series, xName: "nodes", x: nodes, run, metric, unit, value });
       row("throughput", "commands/s", figures.commandsPerSecond);
-      row(ceilingMetric, "commands/s", figures.ceiling);
+      // The time of a thread that nodes share says nothing about one node on a machine of its own.
+      if (flags.processes === undefined) row(ceilingMetric, "commands/s", figures.ceiling);
       row(bytesMetric, "bytes", figures.leaderBytes);
       row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
       row("latency p50 in the flood", "ms", figures.p50Ms);
@@ -82,6 +86,8 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   };
   const groups = Map.groupBy(entrants, ({ variant }) => Math.max(variant.nodes, alternatingNodesMax));
   const allTurns = [...groups.values()].map((group) => ({ entrants: group, runs, warmUp: extents.warmUp }));
+  const advice = adviceFor(entrants, flags, session);
+  if (advice !== undefined) session.say(advice);
   session.plan(
     settings,
     allTurns.reduce((sum, turns) => sum + estimatedSeconds(turns, session), 0),
@@ -103,8 +109,19 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
     rows,
     samples: [],
     errors: [],
-    notes: [...(session.hosts ? [] : notesFor(sizes)), ...(groups.size > 1 ? [separateNote] : []), ceilingNote],
+    notes: [
+      ...(session.hosts ? [] : notesFor(sizes)),
+      ...(groups.size > 1 ? [separateNote] : []),
+      flags.processes ? sharingNote : ceilingNote,
+    ],
   };
+}
+
+/** Suggests `--processes` where it would help, and is possible. */
+function adviceFor(entrants: readonly Entrant[], flags: ThroughputFlags, session: Session): string | undefined {
+  if (flags.processes !== undefined || flawOfSharedRun(flags, session.settings) !== undefined) return undefined;
+  const lacksMemory = Math.max(...entrants.map(memoryOf)) > capacityHere().memoryBytes;
+  return processesAdvice(Math.max(...entrants.map(({ variant }) => variant.nodes)), lacksMemory);
 }
 
 function notesFor(sizes: readonly number[]): string[] {
@@ -117,6 +134,8 @@ function notesFor(sizes: readonly number[]): string[] {
 
 const ceilingNote =
   "the ceiling is an estimate for a machine for each node: the rate that the busiest thread of this layout allows.";
+
+const sharingNote = "nodes of one process share compiled code and threads, but no verdict, hash or state.";
 
 function pictures(file: RunFile): Picture[] {
   const { benchmark, setup, settings } = file;
@@ -136,15 +155,17 @@ function pictures(file: RunFile): Picture[] {
     ? `How does throughput change in a cluster of ${values[0]}?`
     : "How does throughput change with cluster size?";
   const title = { question, load: `floods of ${loadTitle(settings)}` };
-  // Run files before version 0.6 have no ceiling.
-  if (ofMetric(summary, ceilingMetric).length === 0) return [picture(benchmark, setup, title, [measured, cost])];
+  const hasCeiling = ofMetric(summary, ceilingMetric).length > 0;
+  // Run files before version 0.6 have neither a ceiling nor the leader's bytes.
+  if (!hasCeiling && settings.processes === undefined) return [picture(benchmark, setup, title, [measured, cost])];
+  const logarithmic: Panel = { ...measured, y: { title: "commands/s (logarithmic)", scale: "log" } };
+  const withCeiling: Panel = {
+    ...logarithmic,
+    title: "Dashed: estimate with a machine for each node",
+    marks: [...measured.marks, { ...line(ceilingMetric), dashed: true }],
+  };
   const panels: Panel[] = [
-    {
-      ...measured,
-      title: "Dashed: estimate with a machine for each node",
-      y: { title: "commands/s (logarithmic)", scale: "log" },
-      marks: [...measured.marks, { ...line(ceilingMetric), dashed: true }],
-    },
+    hasCeiling ? withCeiling : logarithmic,
     { ...cost, title: "A node's processor time for a command" },
     panel("Leader's bytes for a command", bytesMetric, "bytes to the other nodes"),
   ];

@@ -8,6 +8,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
+import { flawOfSharedFiles } from "../../cluster/ops/launch/capacity.ts";
+import { groupName, processGroups, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
@@ -46,6 +48,8 @@ export type BenchClusterOptions = {
   readonly gateway?: boolean;
   /** As each node chooses unless given. */
   readonly layout?: Layout | undefined;
+  /** The number of processes that the nodes share. Stopping a node then stops its neighbours. */
+  readonly processes?: number | undefined;
   /** The user's settings of each node, as KEY=VALUE. */
   readonly set: readonly string[];
   readonly application?: string | undefined;
@@ -105,7 +109,7 @@ const electionWithinMs = 10_000;
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
   options.signal.throwIfAborted();
   if (options.hosts?.[0]?.machine === undefined)
-    requireOpenFiles({ nodes: options.nodes, clients: options.clients ?? 1 });
+    requireOpenFiles({ nodes: options.nodes, clients: options.clients ?? 1, processes: options.processes });
   await using cleaning = new AsyncDisposableStack();
   const dir = mkdtempSync(join(tmpdir(), "juno-bench-"));
   cleaning.defer(() => rmSync(dir, { recursive: true, force: true }));
@@ -127,6 +131,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
     name: options.name ?? "",
     layouts: [...new Set(first.map((status) => status.layout ?? "unknown"))].sort(),
     timeoutScale: mustHave(readClientConfig(at(layout.clients, 0).config, {}, {})).client.timeoutScale ?? 1,
+    ...(options.processes && { processes: options.processes }),
     elections: 0,
     handOvers: 0,
   };
@@ -152,6 +157,7 @@ type Connections = {
   readonly clients: number;
   readonly hasRelays?: boolean;
   readonly generators?: number | undefined;
+  readonly processes?: number | undefined;
 };
 
 /** Node.js itself has about so many files open. */
@@ -168,6 +174,9 @@ export function requireOpenFiles(connections: Connections): void {
   const purpose = `connecting ${connections.clients} clients to a cluster of ${connections.nodes}`;
   const flaw = flawOfOpenFiles(purpose, openFilesOf(connections));
   if (flaw !== undefined) throw new Error(`${flaw}, or use fewer --keys`);
+  const { nodes, processes = nodes, clients } = connections;
+  const ofNodes = flawOfSharedFiles(nodes, processes, clients);
+  if (ofNodes !== undefined) throw new Error(ofNodes);
 }
 
 /** Starts a cluster with a client for each key of the workload, and prepares its ledger. */
@@ -206,7 +215,9 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
   const application = options.application === undefined ? {} : { application: options.application };
   if (checkout === ownRoot) {
     const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
-    const timeoutScale = chooseScale(options, sharingOf({ nodes, ...where })?.timeoutScale ?? 1);
+    const usual = sharingOf({ nodes, ...where })?.timeoutScale ?? 1;
+    const needed = Math.max(usual, options.processes === undefined ? 1 : timeoutScaleIn(nodes, options.processes));
+    const timeoutScale = chooseScale(options, needed) ?? (needed > usual ? needed : undefined);
     const sharing = sharingOf({ nodes, timeoutScale, ...where });
     if (sharing !== undefined)
       process.stderr.write(`${sharingText({ ...sharing, layout: options.layout ?? sharing.layout })}\n`);
@@ -253,7 +264,14 @@ export function mustHave<Value>(outcome: Checked<Value>): Value {
 }
 
 /** Throws if the user sets something else than the measurement needs. */
-function nodeSettingsOf({ layout, threads, settings = [], set, networkScale = 1 }: BenchClusterOptions): string[] {
+function nodeSettingsOf({
+  layout,
+  processes,
+  threads,
+  settings = [],
+  set,
+  networkScale = 1,
+}: BenchClusterOptions): string[] {
   const needed = [
     ...(layout ? [`threads.layout=${layout}`] : []),
     ...(threads ? [`verifier.threads=${threads}`] : []),
@@ -267,7 +285,9 @@ function nodeSettingsOf({ layout, threads, settings = [], set, networkScale = 1 
   // Nodes that share processors would vote through the leader, which adds two long hops. Distant machines never choose that.
   const choosesVoting = networkScale > 1 && !set.some((given) => given.startsWith("consensus.votesThroughLeader="));
   const voting = choosesVoting ? ["consensus.votesThroughLeader=never"] : [];
-  return [...new Set([...quiet, ...voting, ...needed, ...set])];
+  // Also for a node that is alone in its process.
+  const shared = processes === undefined ? [] : ["threads.layout=single"];
+  return [...new Set([...quiet, ...voting, ...needed, ...set, ...shared])];
 }
 
 function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids" | "record"> {
@@ -275,34 +295,43 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
   const signal = AbortSignal.any([options.signal, broken.signal]);
   const [here, settings] = [machineAt(layout.dir, signal), nodeSettingsOf(options)];
   const nodes = layout.nodes.map(({ name }, id) => ({ name, machine: here, enter: [], ...options.hosts?.[id] }));
+  const groups = processGroups([...nodes.keys()], options.processes);
+  const groupOf = (id: number): readonly number[] => groups.find((group) => group.includes(id)) ?? [id];
+  const namesOf = (id: number): string[] => groupOf(id).map((member) => at(nodes, member).name);
   /** The ends of the nodes that are meant to run. */
   const running = new Map<number, Promise<void>>();
   const start = (id: number, checkout = options.checkout): void => {
-    const { name, machine, enter } = at(nodes, id);
+    const { machine, enter } = at(nodes, id);
     const onEnd = (error: unknown): void => {
       if (running.get(id) === ended) broken.abort(error);
     };
-    const ended = machine.run(name, { settings, enter, checkout }).then((reason) => onEnd(new Error(reason)), onEnd);
-    running.set(id, ended);
+    const [name = "", ...neighbours] = namesOf(id);
+    const ended = machine
+      .run(name, { settings, enter, checkout, neighbours })
+      .then((reason) => onEnd(new Error(reason)), onEnd);
+    for (const member of groupOf(id)) running.set(member, ended);
   };
   const end = (id: number, by: "SIGKILL" | "SIGTERM"): Promise<void> => {
-    const { name, machine } = at(nodes, id);
-    running.delete(id);
+    for (const member of groupOf(id)) running.delete(member);
+    const { machine } = at(nodes, id);
     // A host that cannot be reached stops its nodes by itself.
-    return machine.stop(name, by).catch(() => undefined);
+    return machine.stop(at(namesOf(id), 0), by).catch(() => undefined);
   };
+  /** The first node of each process stands for it. */
+  const firsts = groups.map((group) => at(group, 0));
   const alive = () => nodes.filter((_, id) => running.has(id));
   const statuses = (): Promise<NodeStatus[]> => Promise.all(alive().map(({ name, machine }) => machine.status(name)));
   const senders: Sender[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(senders.map(({ client }) => client.close()));
-    await Promise.all(nodes.map((_, id) => end(id, "SIGTERM")));
-    for (const { name, machine } of [...nodes, { name: "gateway", machine: here }]) {
+    await Promise.all(firsts.map((id) => end(id, "SIGTERM")));
+    const logs = firsts.map((id) => ({ ...at(nodes, id), title: groupName(namesOf(id)) }));
+    for (const { name, title, machine } of [...logs, { name: "gateway", title: "gateway", machine: here }]) {
       const text = await machine.log(name).catch(() => undefined);
-      if (text !== undefined) options.journal?.logs.push({ name: labelled(options.name ?? "", name), text });
+      if (text !== undefined) options.journal?.logs.push({ name: labelled(options.name ?? "", title), text });
     }
   };
-  for (const id of nodes.keys()) start(id);
+  for (const id of firsts) start(id);
   return {
     layout,
     signal,
@@ -311,8 +340,11 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
       return senders;
     },
     statuses,
-    cpuMs: async () =>
-      (await Promise.all(alive().map(({ name, machine }) => machine.cpuMs(name)))).reduce((sum, ms) => sum + ms, 0),
+    cpuMs: async () => {
+      const processes = firsts.filter((id) => running.has(id)).map((id) => at(nodes, id));
+      const times = await Promise.all(processes.map(({ name, machine }) => machine.cpuMs(name)));
+      return times.reduce((sum, ms) => sum + ms, 0);
+    },
     readings: () => Promise.all(alive().map(({ name, machine }) => machine.reading(name))),
     leader: () => untilLed(statuses, signal, options),
     kill: (node, by) => {

@@ -5,7 +5,7 @@ import { warmUpCommands, warmUpSecondsMax } from "./measure-flood.ts";
 import { type WarmUp, warmUpSecondsMin } from "./warm-up.ts";
 import type { Workload } from "./workloads.ts";
 
-type Size = { readonly nodes: number; readonly workload: Workload };
+type Size = { readonly nodes: number; readonly processes?: number; readonly workload: Workload };
 
 /** Minutes with the default flags, of the verbs that compute no estimate. */
 export const usualMinutes: Readonly<Record<string, number>> = {
@@ -32,8 +32,8 @@ function rateOf({ nodes, workload }: Size): number {
   return (workload.keys > 16 ? 2200 : 8000) / slowdownOf(nodes);
 }
 
-export function startSecondsOf({ nodes, workload }: Size): number {
-  return slowdownOf(nodes) * (2 + (workload.file === undefined ? workload.accounts / 20_000 : 0));
+export function startSecondsOf({ nodes, processes = nodes, workload }: Size): number {
+  return slowdownOf(processes) * 2 + slowdownOf(nodes) * (workload.file === undefined ? workload.accounts / 20_000 : 0);
 }
 
 export function floodSecondsOf(size: Size, floods: readonly Flood[]): number {
@@ -45,5 +45,6 @@ export function floodSecondsOf(size: Size, floods: readonly Flood[]): number {
 
 export function warmUpSecondsOf(size: Size, floods: readonly Flood[], extent: WarmUp): number {
   if (extent !== "steady") return floods.length * floodSecondsOf(size, [{ batched: false, ...extent }]);
-  return Math.min(warmUpSecondsMax, warmUpSecondsMin + warmUpCommands / rateOf(size));
+  const commands = (warmUpCommands * (size.processes ?? size.nodes)) / size.nodes;
+  return Math.min(warmUpSecondsMax, warmUpSecondsMin + commands / rateOf(size));
 }

@@ -1,5 +1,7 @@
 /** Flags that several benchmarks share, and the parsers of their values. */
+import { processesFlag } from "../../cli/cluster/processes-flag.ts";
 import { textOf, wholeNumberIn } from "../../cli/flags.ts";
+import type { Processes } from "../../cluster/ops/launch/process-groups.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
 
 type Parsed<Value> = {
@@ -265,6 +267,7 @@ export type SweepFlags = {
   readonly batch?: readonly number[];
   readonly delay?: readonly number[];
   readonly threads?: number;
+  readonly processes?: Processes;
   readonly generators?: number;
   readonly hosts?: string;
   readonly regions?: string;
@@ -273,6 +276,7 @@ export type SweepFlags = {
 
 export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay", List>> & {
   readonly threads: typeof threadsFlag;
+  readonly processes: typeof processesFlag;
   readonly generators: Parsed<number> & Optional;
   readonly regions: Parsed<string> & Optional;
   readonly hosts: Parsed<string> & Optional;
@@ -290,6 +294,7 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
     optional: true,
   },
   threads: threadsFlag,
+  processes: processesFlag,
   generators: countFlag(
     "Threads that send the load (one for every two processors, up to 8; for your own workload 1)",
     1,

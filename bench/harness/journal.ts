@@ -6,6 +6,8 @@ export type ClusterRecord = {
   /** The layouts of threads that its nodes have. */
   readonly layouts: readonly string[];
   readonly timeoutScale: number;
+  /** With `--processes`: how many its nodes share. */
+  readonly processes?: number;
   elections: number;
   handOvers: number;
   /** As in an observation, for a cluster that has none. */

@@ -7,6 +7,7 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { auditInParallel } from "../../cli/storage/parallel-audit.ts";
 import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
+import { groupName } from "../../cluster/ops/launch/process-groups.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
@@ -23,6 +24,8 @@ type Start = {
   /** The command that enters the node's network. */
   readonly enter: readonly string[];
   readonly checkout: string | undefined;
+  /** Further nodes of its process. Its name stands for the process in `cpuMs`, `log` and `stop`. */
+  readonly neighbours?: readonly string[];
 };
 
 /** The running totals of a node, and of all cores of its machine. */
@@ -71,20 +74,14 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
     return read.busy?.length && triesLeft > 1 ? freshStatus(name, triesLeft - 1) : read;
   };
   return {
-    run: async (name, { settings, enter, checkout }) => {
+    run: async (name, { settings, enter, checkout, neighbours = [] }) => {
       const log = join(dir, `${name}.log`);
-      const command = [
-        ...enter,
-        process.execPath,
-        junoEntry(checkout),
-        "start",
-        "--config",
-        join(dir, name, "config.toml"),
-      ];
+      const configs = [name, ...neighbours].flatMap((node) => ["--config", join(dir, node, "config.toml")]);
+      const command = [...enter, process.execPath, junoEntry(checkout), "start", ...configs];
       const child = spawnLogged([...command, ...settings.flatMap((one) => ["--set", one])], log);
       children.set(name, child);
       const [code, by] = await once(child, "exit");
-      return `${name} ended by itself (${by ?? code}): ${lastWordsIn(readFileSync(log, "utf8"))}`;
+      return `${groupName([name, ...neighbours])} ended by itself (${by ?? code}): ${lastWordsIn(readFileSync(log, "utf8"))}`;
     },
     status,
     reading: async (name) => readingOf(await (threadsObstacle() ? freshStatus(name) : status(name))),

@@ -62,7 +62,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),
     generator: figures.busy,
     thread: at(threads, 0).ms / ms,
-    disk: Math.max(...spans.map((span) => span.syncMs)) / ms,
+    disk: longestSyncMs(spans) / ms,
     relays,
     link: cluster.mbit ? (8 * sentBytes) / (1000 * cluster.mbit * ms) : 0,
   };
@@ -101,7 +101,15 @@ function regionalOf({ placed }: Observable, figures: FloodFigures, readings: rea
   return regionFigures(placed.regions, figures.byRegion, { nodes: placed.nodes, running, leaders });
 }
 
+/** Nodes of one process wait for each other's syncs. */
+function longestSyncMs(spans: readonly Span[]): number {
+  const processes = Map.groupBy(spans, (span, node) => span.sharedProcess ?? -node);
+  return Math.max(...processes.values().map((group) => group.reduce((sum, { syncMs }) => sum + syncMs, 0)));
+}
+
 type Span = {
+  /** The id of its process, if that has other nodes too. */
+  readonly sharedProcess: number | undefined;
   readonly threads: readonly { readonly name: string; readonly ms: number }[];
   readonly machineBusy: number;
   readonly syncMs: number;
@@ -114,6 +122,7 @@ function spanBetween(before: NodeReading, after: NodeReading): Span {
     (read(after) ?? 0) - (read(before) ?? 0);
   const busyMs = growth(({ coresBusyMs }) => coresBusyMs);
   return {
+    sharedProcess: after.status.processNodes && after.status.pid,
     threads: Object.keys(after.threadsMs).map((name) => ({ name, ms: growth(({ threadsMs }) => threadsMs[name]) })),
     machineBusy: busyMs / Math.max(1, busyMs + growth(({ coresIdleMs }) => coresIdleMs)),
     syncMs: 1000 * growth(({ status }) => status.durations?.log_sync_duration?.sum),

@@ -25,7 +25,8 @@ import { isCheckout, ownRoot } from "./installation.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import { type NodeSettings, readNodeSettings, settingTexts } from "./node-settings.ts";
 import { createRandom, type Random } from "./random.ts";
-import { readSetup } from "./setup.ts";
+import { readSetup, sharedPlacement } from "./setup.ts";
+import { requireSharable, type SharingFlags } from "./shared-processes.ts";
 import { readStorage } from "./storage.ts";
 import { olderRulesFor } from "./workload-rules.ts";
 
@@ -95,7 +96,7 @@ const redrawAfterMs = 30_000;
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
-  flags: Flags & Pick<SweepFlags, "hosts" | "regions"> & { readonly fault?: readonly string[] },
+  flags: Flags & Pick<SweepFlags, "regions"> & SharingFlags,
 ): Promise<boolean> {
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
@@ -103,9 +104,12 @@ export function runBenchmark<Flags extends CommonFlags>(
     for (const warning of regions?.warnings ?? []) session.say(`Warning: ${warning}`);
     if (flags.hosts !== undefined && flags.fault !== undefined)
       throw new Error("faulty members run on this machine only; leave out --fault or --hosts");
+    requireSharable(flags, session.settings);
+    const { processes } = flags;
     const own = {
       ...readSetup(session.engine, flags.seed),
       ...(placed === undefined ? readStorage(tmpdir()) : { placed }),
+      ...(processes && { placed: sharedPlacement(processes) }),
     };
     const folder = outFolder(flags.out, name, own.startedAt);
     requireWritable(folder);
@@ -126,6 +130,7 @@ export function runBenchmark<Flags extends CommonFlags>(
       const settings = {
         ...measured.settings,
         ...(regions && regionSettings(regions)),
+        ...(processes && { processes }),
         ...(set.length > 0 && { set }),
         ...(flags.quick && { quick: true }),
       };

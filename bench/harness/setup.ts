@@ -79,6 +79,11 @@ export function placement(cores: number): string {
   return `all nodes and the client share ${cores === 1 ? "one core" : `${cores} cores`}`;
 }
 
+/** The same with `--processes`. */
+export function sharedPlacement(processes: number | "auto"): string {
+  return `${placement(availableProcessors())}, with --processes ${processes}`;
+}
+
 /** Run files before version 0.7 have other words for the same placement. */
 export function placementOf({ placed, cores }: Setup): string {
   return placed.startsWith("all nodes and the client on ") ? placement(cores) : placed;

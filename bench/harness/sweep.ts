@@ -1,6 +1,7 @@
 /** A sweep measures each combination of the listed values, a *variant*, on a cluster of its own. */
 
 import { tmpdir } from "node:os";
+import { processCount } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../config/layouts.ts";
 import { faultyMax } from "../../wire/quorum.ts";
@@ -36,7 +37,14 @@ export type Variant = { readonly [Name in (typeof swept)[number]]?: number } & {
   readonly set: readonly string[];
   /** The layout that the benchmark has chosen for all sizes. */
   readonly layout?: Layout;
+  /** With `--processes`: how many the nodes share. */
+  readonly processes?: number;
 };
+
+/** The most nodes in one process. */
+export function processNodesOf({ nodes, processes = nodes }: Pick<Variant, "nodes" | "processes">): number {
+  return Math.ceil(nodes / processes);
+}
 
 /** Throws if a variant stops more nodes than its cluster tolerates. */
 export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session, "settings" | "hosts">): Variant[] {
@@ -71,6 +79,9 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
     throw new Error(
       `${flags.hosts} lists too few nodes for a cluster of ${largest}; list more, or use --nodes ${hosts.nodesMax}`,
     );
+  const { processes } = flags;
+  if (processes !== undefined)
+    return variants.map((variant) => ({ ...variant, processes: processCount(processes, variant.nodes) }));
   return withOneLayout(variants, { settings, hosts });
 }
 
@@ -81,6 +92,8 @@ export function withOneLayout(
   processors?: number,
 ): Variant[] {
   const sizes = new Set(variants.map(({ nodes }) => nodes));
+  // Nodes that share processes have one layout anyway.
+  if (variants[0]?.processes !== undefined) return variants;
   if (sizes.size === 1 || hosts !== undefined || settings.has("threads.layout")) return variants;
   const layout = sharedLayout(Math.max(...sizes), readStorage(tmpdir()).syncMs, processors);
   return variants.map((variant) => ({ ...variant, layout }));
@@ -178,7 +191,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
 }
 
 async function startCluster(
-  { label, nodes, layout, set, payload, delay = 0 }: Variant,
+  { label, nodes, layout, processes, set, payload, delay = 0 }: Variant,
   use: Use,
   session: Session,
   cleaning: AsyncDisposableStack,
@@ -195,7 +208,7 @@ async function startCluster(
     await relays.prepare?.(layout);
     await use.faulty?.prepare?.(layout);
   };
-  const local = { ...options, ...relays, ...use.faulty, prepare, ...(network && { hosts: network.hosts }) };
+  const local = { ...options, processes, ...relays, ...use.faulty, prepare, ...(network && { hosts: network.hosts }) };
   if (workload.generators !== undefined && use.feed === undefined) {
     const { application, keys: clients } = workload;
     const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));

@@ -14,7 +14,7 @@ import type { Flood } from "./generator.ts";
 import { canSuspend } from "./machine.ts";
 import { measureFlood } from "./measure-flood.ts";
 import { reasonOf, type Session } from "./session.ts";
-import { checkUse, startVariant, type Use, type Variant, type VariantCluster } from "./sweep.ts";
+import { checkUse, processNodesOf, startVariant, type Use, type Variant, type VariantCluster } from "./sweep.ts";
 import { perMessage, type WarmUp, warmUp } from "./warm-up.ts";
 import { watchNodes } from "./watch-nodes.ts";
 import { at } from "./workloads.ts";
@@ -121,12 +121,12 @@ export async function inTurns<Item extends { readonly name: string }>(
 
 async function warmUpAsMeasured(
   cluster: VariantCluster,
-  { name, floods, sampleEveryMs }: Entrant,
+  { name, variant, floods, sampleEveryMs }: Entrant,
   extent: WarmUp,
   session: Session,
 ): Promise<void> {
   const watch = sampleEveryMs === undefined ? undefined : await watchNodes(cluster, sampleEveryMs);
-  await warmUp(cluster, { name, floods, extent }, session).finally(watch?.stop);
+  await warmUp(cluster, { name, floods, extent, processNodes: processNodesOf(variant) }, session).finally(watch?.stop);
   await watch?.samples;
 }
 
@@ -147,7 +147,7 @@ export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, sess
   const staying = new Set(groupsOf(entrants).flatMap((group) => [...stayingOf(group, session, room)]));
   let seconds = 0;
   for (const entrant of entrants) {
-    const size = { nodes: entrant.variant.nodes, workload: entrant.use.workload };
+    const size = { ...entrant.variant, workload: entrant.use.workload };
     const { floods, turnSeconds = floodSecondsOf(size, floods) } = entrant;
     const starts = staying.has(entrant) ? 1 : runs;
     seconds +=
@@ -157,7 +157,7 @@ export function estimatedSeconds({ entrants, runs, warmUp: extent }: Turns, sess
 }
 
 export function connectionsOf({
-  variant: { nodes, delay },
+  variant: { nodes, delay, processes },
   use,
 }: Pick<Entrant, "variant" | "use">): Parameters<typeof openFilesOf>[0] {
   return {
@@ -165,13 +165,16 @@ export function connectionsOf({
     clients: use.workload.keys,
     hasRelays: Boolean(use.workload.regions ?? delay),
     generators: use.workload.generators,
+    processes,
   };
 }
 
 /** The bytes that a flooded cluster and the threads of its generators take, roughly. */
-function memoryOf({ variant, use }: Entrant): number {
+export function memoryOf({ variant, use }: Entrant): number {
   const { name, generators = 0 } = use.workload;
-  return (variant.nodes * (name === "demo" ? 200 : 400) + generators * 80) * 2 ** 20;
+  const { nodes, processes = nodes } = variant;
+  const ofProcess = 170;
+  return (processes * ofProcess + nodes * (name === "demo" ? 30 : 230) + generators * 80) * 2 ** 20;
 }
 
 /** The memory and the open files that this machine has for clusters. */

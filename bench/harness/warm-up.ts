@@ -9,7 +9,13 @@ import type { Session } from "./session.ts";
 export type WarmUp = Extent | "steady";
 
 /** `floods` are the loads that will be measured. */
-export type WarmUpPlan = { readonly name: string; readonly floods: readonly Flood[]; readonly extent: WarmUp };
+export type WarmUpPlan = {
+  readonly name: string;
+  readonly floods: readonly Flood[];
+  readonly extent: WarmUp;
+  /** Nodes of one process run the same compiled code, so each command counts for all of them. */
+  readonly processNodes?: number;
+};
 
 /** Between continents, the usual commands in flight allow only about 500 a second. */
 const inFlightAcrossRegions = 4096;
@@ -20,8 +26,8 @@ const fallMax = 0.05;
 export const warmUpSecondsMin: number = 2 * windowRounds * roundSeconds;
 
 /** `costs` has the nodes' time for a command in each round. Compiling only lowers it, so a rise is no reason to go on. */
-export function isWarm(commands: number, costs: readonly number[]): boolean {
-  if (commands < warmUpCommands || costs.length < 2 * windowRounds) return false;
+export function isWarm(commands: number, costs: readonly number[], needed: number = warmUpCommands): boolean {
+  if (commands < needed || costs.length < 2 * windowRounds) return false;
   const sum = (window: readonly number[]): number => window.reduce((total, cost) => total + cost, 0);
   return sum(costs.slice(-windowRounds)) >= (1 - fallMax) * sum(costs.slice(-2 * windowRounds, -windowRounds));
 }
@@ -29,11 +35,12 @@ export function isWarm(commands: number, costs: readonly number[]): boolean {
 /** Records the result in the session's journal. */
 export async function warmUp(
   target: Target | Generated,
-  { name, floods, extent }: WarmUpPlan,
+  { name, floods, extent, processNodes = 1 }: WarmUpPlan,
   session: Session,
 ): Promise<void> {
   const startedAt = performance.now();
   const seconds = (): number => Math.round((performance.now() - startedAt) / 1000);
+  const needed = Math.ceil(warmUpCommands / processNodes);
   let commands = 0;
   const sendRound = async (round: readonly Flood[], length: Extent): Promise<number> => {
     let cost = 0;
@@ -54,22 +61,22 @@ export async function warmUp(
       floods.every((flood) => isLight(flood)) ? floods : floods.filter((flood) => !isLight(flood)),
       extent,
     );
-    session.journal.warmUps.push({ name, commands, seconds: seconds(), isWarm: commands >= warmUpCommands });
+    session.journal.warmUps.push({ name, commands, seconds: seconds(), isWarm: commands >= needed });
     return;
   }
-  const bar = session.bar("commands of the warm-up", warmUpCommands);
+  const bar = session.bar("commands of the warm-up", needed);
   const costs: number[] = [];
-  while (!isWarm(commands, costs) && seconds() < warmUpSecondsMax) {
-    const isHeavier = commands < warmUpCommands && floods.some((flood) => isLight(flood, inFlight));
+  while (!isWarm(commands, costs, needed) && seconds() < warmUpSecondsMax) {
+    const isHeavier = commands < needed && floods.some((flood) => isLight(flood, inFlight));
     const roundStart = seconds();
     const cost = await sendRound(isHeavier ? heavy : floods, { seconds: roundSeconds / floods.length });
     // A slow cluster needs many seconds for the commands in flight, so such a round counts as several.
     const rounds = Math.min(windowRounds, Math.max(1, Math.floor((seconds() - roundStart) / roundSeconds)));
     if (!isHeavier) costs.push(...Array<number>(rounds).fill(cost));
-    if (commands < warmUpCommands) bar(commands);
+    if (commands < needed) bar(commands);
   }
   session.endBar();
-  const record = { name, commands, seconds: seconds(), isWarm: isWarm(commands, costs) };
+  const record = { name, commands, seconds: seconds(), isWarm: isWarm(commands, costs, needed) };
   session.journal.warmUps.push(record);
   const result = record.isWarm ? "warm" : "still not warm";
   session.say(`${labelled(name, result)} after ${commands.toLocaleString("en")} commands in ${record.seconds} s`);

@@ -90,6 +90,7 @@ export function factsOf(file: RunFile): Record<string, string | undefined> {
     storage: setup.storage,
     sync: setup.syncMs === undefined ? undefined : `${setup.syncMs} ms`,
     layout: distinct(layoutTexts),
+    processes: distinct(clusters.flatMap(({ processes }) => processes ?? [])),
     timeoutScale: distinct(clusters.map(({ timeoutScale }) => timeoutScale)),
     "leader changes": changes.length === 0 ? undefined : `${total}${where && ` (${where})`}`,
   };

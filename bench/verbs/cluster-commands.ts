@@ -64,7 +64,13 @@ export const throughputCommand: Command<Context> = buildCommand<ThroughputFlags,
   },
   docs: {
     brief: "Throughput against cluster size, by client batching and leader batching",
-    customUsage: [{ input: "--nodes 4,7,10 --runs 3", brief: "three sizes" }],
+    customUsage: [
+      { input: "--nodes 4,7,10 --runs 3", brief: "three sizes" },
+      {
+        input: "--workload demo --nodes 4,8,16,32,64 --processes auto --seconds 5",
+        brief: "up to 64 nodes, in a few processes",
+      },
+    ],
   },
 });
 

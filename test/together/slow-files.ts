@@ -63,7 +63,7 @@ export const areas: Readonly<Record<string, Area>> = {
     ],
   },
   bench: {
-    alone: ["bench/{peers,shaped}", "e2e/bench-*", "pages/help/bench"],
+    alone: ["bench/{peers,shaped}", "e2e/bench-*", "pages/help/bench", "processes/bench"],
     together: ["bench/{cores,parts,pictures}"],
   },
   operations: {
@@ -75,6 +75,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "operator/*",
       "pages/help/*",
       "pages/operating-*",
+      "processes/up",
     ],
     together: ["cli/repl", "cluster/ops/launch/launcher"],
   },

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** Path of the library made from a source in this folder; undefined where there is no C compiler, or this is not Linux. */
-export function builtShim(source: "failing-calls.c" | "recorded-calls.c"): string | undefined {
+export function builtShim(source: "failing-calls.c" | "recorded-calls.c" | "slow-syncs.c"): string | undefined {
   if (process.platform !== "linux") return undefined;
   const folder = mkdtempSync(join(tmpdir(), "juno-shim-"));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
