@@ -1,19 +1,30 @@
 /** A map whose keys are built at their first use is the same as one that was decoded in full. */
+import { isDeepStrictEqual } from "node:util";
 import test from "ava";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { encode } from "../../../hopper/run/codec/canonical.ts";
 import { decodeBy, decodeTrusted, readerOf } from "../../../hopper/run/codec/decode.ts";
 import { attempt, createMachine } from "../../../hopper/run/machine.ts";
 import { spendDigits } from "../../../hopper/run/parts-gas.ts";
 import { emptyDictionary, insert } from "../../../hopper/run/primitives/dictionary.ts";
-import type { Dictionary, Value } from "../../../hopper/run/value.ts";
+import type { Closure, Dictionary, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
-import fc from "../../properties.ts";
+import fc, { type Arbitrary } from "../../properties.ts";
 import { seededRuns } from "../../search-size.ts";
+import { apply, publish, startHost } from "../../state-machine/total/host.ts";
 import { anyShape, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 const machine = createMachine({ sha256 });
+
+/** Two modules have functions that capture nothing, several values, and another function. */
+const host = startHost({ rules: newestRules, validators: 1 });
+const steps = `pub fn plain () -> (Int) -> Int = (x) => x
+pub fn scaled (n : Int, r : Rat, m : Map(Text, List(Nat))) -> (Int) -> Int = (x) => x * n + floor(r) + size(entries(m))
+pub fn twice (f : (Int) -> Int) -> (Int) -> Int = (x) => f(f(x))`;
+for (const path of ["a", "b"]) apply(host, publish(path, steps));
+const { modules, home } = host.machine.contracts.machine;
 
 /** All that commands can learn about a map with these keys, after each way of decoding it. */
 function decodedTwice(key: Shape, keys: readonly Value[], shapes: readonly NamedShape[] = namedShapes) {
@@ -24,7 +35,7 @@ function decodedTwice(key: Shape, keys: readonly Value[], shapes: readonly Named
     shapes,
   );
   return [decodeTrusted, decodeBy].map((decode) => {
-    const decoded = decode(readerOf(shape, shapes), bytes, limits.valueBytes, () => undefined);
+    const decoded = decode(readerOf(shape, shapes), bytes, limits.valueBytes, home.findModule);
     if (!decoded.ok) throw new Error(decoded.reason);
     const map = decoded.value as Dictionary;
     const { gasUsed } = attempt(machine, { signers: new Set(), now: 0, gasLimit: limits.gas }, false, (execution) => {
@@ -43,6 +54,43 @@ test("generated keys have the same order, nesting, value, bytes and gas", (t) =>
     t.deepEqual(trusted, checked);
   });
   fc.assert(holds, seededRuns(400));
+});
+
+test("keys with functions are the same, and are not built when their row is opened", (t) => {
+  const functions = [...modules.values()]
+    .filter(({ linked }) => ["a", "b"].includes(linked.ir.path))
+    .flatMap(({ linked: module }) => module.ir.functions.map(({ stored }, index) => ({ module, index, stored })))
+    .filter(
+      ({ stored }) =>
+        stored?.type.of === "function" && stored.type.params[0]?.of === "Int" && stored.type.result.of === "Int",
+    );
+  t.deepEqual(functions.map(({ stored }) => stored?.captures.length).sort(), [0, 0, 1, 1, 3, 3]);
+  const closureOf = (): Arbitrary<Closure> =>
+    fc.constantFrom(0, 1, 2, 3, 4, 5).chain((which) => {
+      const { module, index, stored } = functions[which];
+      const captured = stored.captures.map((shape) => (shape.of === "function" ? closureOf() : valueOfShape(shape)));
+      return fc.tuple(...captured).map((values) => ({ module, index, captured: values }));
+    });
+  const step = functions[0].stored.type;
+  const keys = anyShape.chain((other) => {
+    const shape: Shape = {
+      of: "tuple",
+      items: [{ of: "list", item: step }, { of: "map", key: step, value: step }, other],
+    };
+    const key = fc
+      .tuple(fc.array(closureOf(), { maxLength: 3 }), closureOf(), closureOf(), valueOfShape(other))
+      .map(([items, from, to, value]): Value => [0, { items }, insert(emptyDictionary, from, to), value]);
+    return fc.tuple(fc.constant(shape), fc.array(key, { minLength: 1, maxLength: 2 }));
+  });
+  const holds = fc.property(keys, ([shape, values]) => {
+    const [trusted, checked] = decodedTwice(shape, values);
+    // Ava would describe the whole modules.
+    t.true(isDeepStrictEqual(trusted, checked));
+    const ofMap: Shape = { of: "map", key: shape, value: { of: "Nat" } };
+    const opened = decodeTrusted(readerOf(ofMap, namedShapes), trusted.bytes, limits.valueBytes, home.findModule);
+    t.true(opened.ok && (opened.value as Dictionary).entries.every(({ keyLimbs }) => keyLimbs !== undefined));
+  });
+  fc.assert(holds, { ...seededRuns(200), endOnFailure: true });
 });
 
 test("the digits of a key's numbers cost the same around the ends of limbs", (t) => {

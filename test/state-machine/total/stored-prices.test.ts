@@ -7,10 +7,10 @@ import { showOutcome } from "../../../client/shown-outcome.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { processorMs } from "../../processor-time.ts";
 import { apply, ask, startHost } from "./host.ts";
-import { storedRowKinds, storedRows } from "./stored-rows.ts";
+import { storedRows } from "./stored-rows.ts";
 
-/** The first two kinds have the most parts. Nested parts take longer, and so does building the keys for `entries` (SECURITY.md). */
-const factorMaxOf = (kind: number, use: string): number => (kind < 2 && use !== "list" ? 20 : 80);
+/** Nested parts take longer than flat ones, and so does building the keys for `entries` (SECURITY.md). */
+const factorMaxOf = (isFlat: boolean, use: string): number => (isFlat && use !== "list" ? 20 : 60);
 /** A measurement is repeated if it was too slow, since the platform may have optimised code or collected garbage meanwhile. */
 const triesMax = 20;
 
@@ -25,8 +25,10 @@ function transferMsPerGas(): number {
   return processorMs(() => transfers.map((payload) => money.apply(payload, 0))) / gasOfTransfers;
 }
 
-for (let kind = 0; kind < storedRowKinds; kind++) {
-  const { description, setUp, calls } = storedRows(kind);
+let worst = { factor: 0, what: "" };
+test.after((t) => t.log(`worst: ${worst.factor.toFixed(1)} times, ${worst.what}`));
+
+for (const { description, isFlat, setUp, calls } of storedRows()) {
   test.serial(`rows that are not open: ${description}`, (t) => {
     const open = startHost({ rules: newestRules, validators: 1 });
     const packed = startHost({ rules: newestRules, validators: 1, openRowsMax: 0 });
@@ -48,10 +50,11 @@ for (let kind = 0; kind < storedRowKinds; kind++) {
         }
       };
       const measure = (): number => processorMs(run) / (4 * packed.machine.lastGas()) / transferMsPerGas();
-      const factorMax = factorMaxOf(kind, name);
+      const factorMax = factorMaxOf(isFlat, name);
       let factor = measure();
       for (let tries = 1; tries < triesMax && factor > factorMax; tries++) factor = measure();
       t.log(`${name}: ${factor.toFixed(1)} times, for ${packed.machine.lastGas()} gas`);
+      if (factor > worst.factor) worst = { factor, what: `${name} of ${description}` };
       t.true(factor <= factorMax, name);
     }
     t.is(ask(packed, "a", "get t[7]"), ask(open, "a", "get t[7]"));
