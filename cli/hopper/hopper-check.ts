@@ -4,7 +4,7 @@ import { isMisleading } from "../../hopper/check/misleading.ts";
 import type { Diagnostic } from "../../hopper/check/report.ts";
 import type { BrokenModule, LoadedModule } from "../../hopper/tools/load-modules.ts";
 import { checkUnder, neededRules } from "../../hopper/tools/needed-rules.ts";
-import { linesOf, positionAt } from "../../hopper/tools/places.ts";
+import { type Lines, linesOf, positionAt } from "../../hopper/tools/places.ts";
 import type { Context } from "../context.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { loadFiles } from "./load-file.ts";
@@ -20,6 +20,8 @@ type Item =
       readonly hash: string;
       /** The lowest rules under which a cluster accepts it. */
       readonly rules: number;
+      /** Left out if it has none. */
+      readonly warnings?: readonly Warning[];
     }
   | { readonly file: string; readonly ok: false; readonly mistakes: readonly Mistake[] };
 
@@ -34,6 +36,9 @@ type Mistake = {
   readonly hint: string | null;
 };
 
+/** `isRefused` says that clusters with the newest rules refuse to publish the module because of it. */
+type Warning = Mistake & { readonly isRefused: boolean };
+
 export function hopperCheck(this: Context, { output, rules }: HopperCheckFlags, ...files: readonly string[]): void {
   const broken: BrokenModule[] = [];
   const loaded = loadFiles(this, files, {
@@ -43,7 +48,15 @@ export function hopperCheck(this: Context, { output, rules }: HopperCheckFlags, 
   const items: readonly Item[] = [
     ...loaded.map(({ module: one }) => {
       const { path, hash } = one.module;
-      return { file: one.file, ok: true, path, hash, rules: neededRules(one) } as const;
+      const warnings = warningsOf(one);
+      return {
+        file: one.file,
+        ok: true,
+        path,
+        hash,
+        rules: neededRules(one),
+        ...(warnings.length > 0 && { warnings }),
+      } as const;
     }),
     ...broken.map((one) => ({ file: one.file, ok: false, mistakes: mistakesOf(one) }) as const),
   ];
@@ -65,9 +78,16 @@ function mistakesUnder(module: LoadedModule, rules: number): readonly Diagnostic
 
 function mistakesOf({ text, diagnostics }: BrokenModule): readonly Mistake[] {
   const lines = linesOf(text);
-  return diagnostics.map(({ code, message, span, expected = null, hint = null }) => {
-    const { line, column } = positionAt(lines, span.start);
-    const { line: endLine, column: endColumn } = positionAt(lines, span.end);
-    return { code, message, line, column, endLine, endColumn, expected, hint };
-  });
+  return diagnostics.map((found) => mistakeOf(lines, found));
+}
+
+function warningsOf({ text, warnings }: LoadedModule): readonly Warning[] {
+  const lines = linesOf(text);
+  return warnings.map((found) => ({ ...mistakeOf(lines, found), isRefused: isMisleading(found) }));
+}
+
+function mistakeOf(lines: Lines, { code, message, span, expected, hint }: Diagnostic): Mistake {
+  const { line, column } = positionAt(lines, span.start);
+  const { line: endLine, column: endColumn } = positionAt(lines, span.end);
+  return { code, message, line, column, endLine, endColumn, expected: expected ?? null, hint: hint ?? null };
 }

@@ -55,7 +55,7 @@ const warned = {
     " if c\n  then mark(1) else mark(2)\n    mark(3)",
     " if c &&\n  n > 0 then mark(1)\n    mark(2)",
   ],
-  tabs: [withTab],
+  tabs: [withTab, " if c then\n        mark(1)\n\tmark(2)"],
 };
 
 for (const [code, bodies] of Object.entries(warned)) {
@@ -117,6 +117,30 @@ test("fmt leaves a misleading file alone, names the place, and goes on with the 
     t.true(stderr.includes(`${file}:${place}: `), stderr);
     t.deepEqual([code, readFileSync(file, "utf8"), readFileSync(next, "utf8")], [1, sourceOf(body), sourceOf("n + 1")]);
   }
+});
+
+test("fmt formats a module that is indented by tabs and aligned by spaces", async (t) => {
+  const aligned = `${head}\n\tlet m = [n,\n\t         n + 1]\n\tif c then\n\t\tmark(1 +\n\t\t     size(m))\n\tmark(2)\n`;
+  for (const text of [aligned, aligned.replaceAll("\n", "\r\n")]) {
+    const file = fileWith(t, text);
+    t.deepEqual(codesOf(text), []);
+    t.like(await runJunoHere(["hopper", "fmt", file]), { code: 0, stderr: "" });
+    t.is(readFileSync(file, "utf8"), formatModule(text) ?? "");
+  }
+  const next = sourceOf(withTab).replace(head, "command other (c : Bool) =");
+  const { warnings } = analyse({ file: "a.hop", text: aligned + next }, sourceFinder());
+  t.like(warnings, [{ code: "tabs", span: { start: aligned.length + next.indexOf("\t") } }]);
+});
+
+test("the JSON of check has the warnings, and says which of them new clusters refuse", async (t) => {
+  const itemOf = async (body: string) =>
+    JSON.parse((await runJunoHere(["hopper", "check", "-o", "json", fileWith(t, sourceOf(body))])).stdout)[0];
+  t.like(await itemOf("get stock[0] or 0 + n"), {
+    ok: true,
+    warnings: [{ code: "long-default", line: 6, isRefused: true }],
+  });
+  t.like(await itemOf(sum), { ok: true, warnings: [{ code: "lost-update", line: 8, column: 9, isRefused: false }] });
+  t.deepEqual(Object.keys(await itemOf("n")), ["file", "ok", "path", "hash", "rules"]);
 });
 
 test("however a module is indented, fmt keeps its errors and warnings, adds none, and otherwise formats it", async (t) => {
