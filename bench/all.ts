@@ -6,7 +6,7 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
-import { coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { type CoresFlags, coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, publishedParts } from "./harness/flags.ts";
@@ -32,6 +32,27 @@ const runs = 3;
 
 /** `recovery` covers a leader that only stops. */
 const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
+
+/** The pool starts new processes for each slice, so measuring it as long as the nodes would take four minutes more. */
+const coresWithShortPool: Benchmark<CoresFlags> = {
+  ...coresBenchmark,
+  measure: async (flags, session) => {
+    const nodes = await coresBenchmark.measure({ ...flags, only: ["validator", "cluster"] }, session);
+    const poolSeconds = flags.quick ? 1 : seconds;
+    // An interrupted run keeps the settings of the nodes.
+    const pool = await coresBenchmark.measure(
+      { ...flags, only: ["pool"], seconds: poolSeconds },
+      { ...session, plan: () => undefined },
+    );
+    if (nodes === undefined || pool === undefined) return undefined;
+    return {
+      ...nodes,
+      settings: { ...nodes.settings, only: ["validator", "cluster", "pool"], poolSeconds },
+      rows: [...nodes.rows, ...pool.rows],
+      notes: [...new Set([...nodes.notes, ...pool.notes])],
+    };
+  },
+};
 
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
   const chosen: readonly PartName[] = only ?? [
@@ -94,11 +115,7 @@ function partsOf(
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
-    cores: part(
-      coresBenchmark,
-      { ...onFour, only: ["validator", "cluster"] },
-      { seconds: floodSeconds, runs, accounts: 10_000 },
-    ),
+    cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
     throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds: floodSeconds, runs }),
     latency: part(
