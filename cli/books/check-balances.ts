@@ -6,6 +6,7 @@
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import { visible } from "../print-data.ts";
 import { isGone } from "../with-gateway.ts";
+import { shiftDay } from "./days.ts";
 import type { FileJob } from "./file-job.ts";
 import { settlingMs } from "./limits.ts";
 import { postingsOfAccount } from "./look-up.ts";
@@ -175,16 +176,12 @@ async function isRecurring(job: FileJob, { account, rows }: BankMatch, row: Chec
   if (rows.slice(1, -1).some((other) => legsKey(other) === legs)) return true;
   const to = job.checked.firstDay;
   try {
-    for await (const { postings } of postingsOfAccount(job, account, { from: dayBefore(to, yearMs), to }))
+    for await (const { postings } of postingsOfAccount(job, account, { from: shiftDay(to, -yearMs), to }))
       if (postings.some(({ posting, isReversed }) => posting && !isReversed && legsKey(posting) === legs)) return true;
   } catch (error) {
     if (!isGone(error)) throw error;
   }
   return false;
-}
-
-function dayBefore(day: string, ms: number): string {
-  return new Date(Date.parse(day) - ms).toISOString().slice(0, 10);
 }
 
 function sumOf({ book }: FileJob, amounts: readonly string[]): bigint {
@@ -253,7 +250,7 @@ async function wasProvisional(
   const amount = showAmount(offset, book.decimals);
   if (!plan.before.has(account) || !rows.some((row) => !matched.has(row.line) && amountOf(row) === amount))
     return false;
-  const from = dayBefore(checked.firstDay, settlingMs);
+  const from = shiftDay(checked.firstDay, -settlingMs);
   try {
     const { lines } = await session.books.statement(book.name, account, {
       keeper: book.keeper,

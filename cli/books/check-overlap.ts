@@ -6,7 +6,7 @@
  * Rule  a derived reference is no identifier: two statements of a card can each have an equal fare of one day
  */
 import type { FileJob } from "./file-job.ts";
-import { findVanished } from "./find-vanished.ts";
+import { findRebooked } from "./find-vanished.ts";
 import {
   amountOf,
   type BankMatch,
@@ -62,9 +62,8 @@ export function checkOverlap(
       text: `the book has this amount on this day as ${quoted(posting.ref)}, but ${reason}. If it is the same payment, delete the row${others}. If it is another one, ${remedy}`,
     });
   }
-  const { rebooked, suggestsOtherCard } = findVanished(checked, match);
-  if (allowSimilar || suggestsOtherCard) return;
-  for (const [row, { posting }] of rebooked)
+  if (allowSimilar) return;
+  for (const [row, { posting }] of findRebooked(checked, match))
     addMistake(mistakes, {
       line: row.line,
       column: checked.referenceColumn,

@@ -114,7 +114,8 @@ async function compareAll(
   const counts: Counts = { new: 0, present: 0, reversed: 0, conflict: 0, unknown: 0 };
   const edited: string[] = [];
   const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
-  const bank = await checkBank(job, flags);
+  const { bank, isProven = false } = (await checkBank(job, flags)) ?? {};
+  const bankRefs = new Map<number, string>();
   const twins = new Set(bank?.distinct.values().map(({ posting }) => contentsOf(posting)));
   const alike = { count: 0, kinds: new Set<string>() };
   using finder = openSimilarFinder({
@@ -155,6 +156,7 @@ async function compareAll(
             ...notes.get(note),
             count: 1 + (notes.get(note)?.count ?? 0),
           });
+        if (bank !== undefined) bankRefs.set(posting.line, ref);
         if (status === "new") addToPlan(plan, { ref, legs: posting.legs });
         if (status === "new" || status === "unknown") sent.push({ ...posting, ref });
       }
@@ -167,6 +169,7 @@ async function compareAll(
     const text = `${counted(equal.count)} from here on are in the book with the same days and legs, under other references; ${similarRemedy}`;
     addMistake(mistakes, { line: equal.first.line, column: checked.referenceColumn, text });
   }
+  if (bank !== undefined && mistakes.count === 0) warnOfGuesses(job, bank, isProven, bankRefs);
   for (const [note, { first, count }] of notes)
     session.context.process.stderr.write(
       `${note}: ${counted(count)}, such as ${visible(quoted(first.ref))} in line ${first.line}.\n`,
@@ -178,15 +181,14 @@ async function compareAll(
 async function checkBank(
   job: FileJob,
   { allowSimilar = false, allowRepeats, prefix }: ImportFlags,
-): Promise<BankMatch | undefined> {
+): Promise<{ readonly bank: BankMatch; readonly isProven: boolean } | undefined> {
   if (job.checked.account === undefined) return undefined;
   try {
     const match = await matchBank(job, job.checked.account, allowSimilar);
     if (!allowRepeats) await checkOuterRows(job, match);
     const isProven = job.mistakes.count === 0 && (await checkBalances(job, match, allowSimilar));
     if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix, allowSimilar);
-    if (job.mistakes.count === 0) warnOfGuesses(job, match, isProven);
-    return match;
+    return { bank: match, isProven };
   } catch (error) {
     if (!isGone(error)) throw error;
     if (!allowSimilar) throw cannotCompare(error);

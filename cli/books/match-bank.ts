@@ -2,13 +2,16 @@
  * Pairs the rows of a bank's export with the book's lines that may be the same payments. `check-overlap.ts` decides whether that is shown.
  *
  * Rule  a row is paired by its day and the bank's own leg, since people edit all else
- * Rule  equal amounts under different identifiers are different payments, unless the file overlaps the book and lacks the older identifier
+ * Rule  equal amounts under different identifiers are different payments, unless an overlapping file lacks the older one and no cut explains that
  * Rule  each leg in the book stands for at most one row, so equal payments are counted
  */
 import { readAmount } from "../../sdk/decimals.ts";
 import type { JournalPosting } from "../../sdk/types.ts";
+import { isGone } from "../with-gateway.ts";
 import { type Compared, compare } from "./compare.ts";
+import { dayMs, shiftDay } from "./days.ts";
 import type { FileJob } from "./file-job.ts";
+import { acrossTest, cutOffTest, type Payment, recurringMs } from "./find-cut-off.ts";
 import { type Fate, fatesOf, lookUp, negated, postingsOfAccount } from "./look-up.ts";
 import { datedReference, isDerived, legsKey, referenceKey, revisionOf, undoOf, withoutRevision } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
@@ -30,6 +33,11 @@ export type BankMatch = {
   readonly opening: bigint;
   readonly lines: readonly BookLine[];
   readonly byHand: ReadonlySet<BookLine>;
+  /** The imported lines of the weeks before and after the file's days. Read only if the file has new rows, and the book has lines on its days. */
+  earlier: readonly BookLine[];
+  later: readonly BookLine[];
+  /** The lines with a recurring price that the file may lack only because of where it was cut. */
+  readonly cutOff: Set<BookLine>;
   /** By the row's line in the file. */
   readonly matched: Map<number, BookLine>;
   /** The lines that equal a row, but have an identifier of their own. */
@@ -111,13 +119,16 @@ export function isStanding({ posting, fate }: BookLine): boolean {
 /** With `needsReference`, a posting under another reference is another payment. Rejects with `gone` if the gateway lacks lines of these days. */
 export async function matchBank(job: FileJob, account: string, needsReference: boolean): Promise<BankMatch> {
   const rows = [...job.staging.postings()];
-  const { opening, lines } = await readLines(job, account);
+  const { opening, lines } = await readLines(job, account, job.checked.firstDay, job.checked.lastDay);
   const match: BankMatch = {
     account,
     rows,
     opening,
     lines,
     byHand: findPostedByHand(job.checked, rows, lines),
+    earlier: [],
+    later: [],
+    cutOff: new Set(),
     matched: new Map(),
     distinct: new Set(),
     contested: new Set(),
@@ -130,6 +141,7 @@ export async function matchBank(job: FileJob, account: string, needsReference: b
   );
   pair(match, standing, (posting) => nameOf(checked, posting));
   pair(match, reversed, (posting) => nameOf(checked, posting) + legsKey(posting));
+  if (lines.length > 0 && match.matched.size < rows.length) await addSurroundings(job, match);
   if (needsReference) return match;
   findOtherIdentifiers(checked, match, [...standing, ...reversed]);
   const candidates = standing.filter((line) => !match.distinct.has(line));
@@ -151,11 +163,58 @@ export async function matchBank(job: FileJob, account: string, needsReference: b
   return match;
 }
 
-async function readLines(job: FileJob, account: string): Promise<Pick<BankMatch, "opening" | "lines">> {
+/** Fills `earlier`, `later` and `cutOff` from the imports of the weeks around the file. */
+async function addSurroundings(job: FileJob, match: BankMatch): Promise<void> {
+  const { checked } = job;
+  const { firstDay, lastDay } = checked;
+  const importsAround = async (day: string, fromMs: number, toMs: number): Promise<readonly BookLine[]> => {
+    try {
+      const { lines } = await readLines(job, match.account, shiftDay(day, fromMs), shiftDay(day, toMs));
+      const around = { ...match, byHand: findPostedByHand(checked, match.rows, lines) };
+      return lines.filter((line) => isStanding(line) && mayBeImported(around, line));
+    } catch (error) {
+      // A gateway only needs to have the file's own days.
+      if (isGone(error)) return [];
+      throw error;
+    }
+  };
+  match.earlier = await importsAround(firstDay, -recurringMs, -dayMs);
+  match.later = await importsAround(lastDay, dayMs, recurringMs);
+  const imported = match.lines.filter((line) => isStanding(line) && mayBeImported(match, line));
+  const lacking = imported.filter(({ row }) => row === undefined);
+  if (checked.references === "made" || lacking.length === 0) return;
+  const paymentOf = ({ posting, amount, row }: BookLine): Payment => ({
+    day: posting.day,
+    amount,
+    isShared: row !== undefined,
+  });
+  const isCutOff = cutOffTest({
+    firstDay,
+    lastDay,
+    isOlder: lastImportedDay(match) >= lastDay,
+    inFile: match.rows.map((row) => ({ day: row.day, amount: amountOf(row), isShared: match.matched.has(row.line) })),
+    inBook: [...match.earlier, ...imported, ...match.later].map(paymentOf),
+  });
+  for (const line of lacking) if (isCutOff(paymentOf(line))) match.cutOff.add(line);
+}
+
+/** How far the book's imports reach, as far as the match knows them. */
+export function lastImportedDay(match: BankMatch): string {
+  return [...match.lines, ...match.later]
+    .filter((line) => isStanding(line) && mayBeImported(match, line))
+    .reduce((last, { posting }) => (posting.day > last ? posting.day : last), "");
+}
+
+async function readLines(
+  job: FileJob,
+  account: string,
+  from: string,
+  to: string,
+): Promise<Pick<BankMatch, "opening" | "lines">> {
   const lines: BookLine[] = [];
   let opening = 0n;
   if (!job.plan.before.has(account)) return { opening, lines };
-  for await (const page of postingsOfAccount(job, account, { from: job.checked.firstDay, to: job.checked.lastDay })) {
+  for await (const page of postingsOfAccount(job, account, { from, to })) {
     opening = readAmount(page.opening, job.book.decimals) ?? 0n;
     const fates = await fatesOf(job, page.postings);
     for (const { ref, posting } of page.postings) {
@@ -195,7 +254,11 @@ function findOtherIdentifiers(checked: CheckedFile, match: BankMatch, lines: rea
   const alike = others.filter((line) => equalRows(line).some(({ memo }) => memo === line.posting.memo));
   const mayBeRenumbered = countAmounts(alike) >= beyondChance && others.length === named.length;
   // A file that overlaps the book should have these lines too. A bank may change an identifier when it books a pending payment.
-  for (const line of others) (mayBeRenumbered || match.matched.size > 0 ? match.contested : match.distinct).add(line);
+  const liesAcross = acrossTest([...match.matched].map(([line, { posting }]) => ({ ...posting, line })));
+  const mayBeRebooked = (line: BookLine): boolean =>
+    match.matched.size > 0 &&
+    !(match.cutOff.has(line) && equalRows(line).every((row) => liesAcross({ ...line.posting, line: row.line })));
+  for (const line of others) (mayBeRenumbered || mayBeRebooked(line) ? match.contested : match.distinct).add(line);
   if (checked.hasIdentifiers) for (const line of named) if (!match.distinct.has(line)) match.contested.add(line);
 }
 

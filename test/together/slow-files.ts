@@ -45,7 +45,7 @@ export const areas: Readonly<Record<string, Area>> = {
   },
   gateway: {
     alone: [
-      "books/{banks,organisation,overlaps,released-module,round-trips,routes,verbs}",
+      "books/{banks,histories,organisation,overlaps,released-module,round-trips,routes,verbs}",
       "chaos/http-flood",
       "deals/{gateways,mishaps,simulation}",
       "e2e/{gateway,payments,receipt-trust,receipts}",
