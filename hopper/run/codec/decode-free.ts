@@ -3,7 +3,7 @@ import { limits } from "../../ir/cost-table.ts";
 import { nestingOfValue } from "../compare.ts";
 import type { Linked } from "../execution.ts";
 import { emptyDictionary } from "../primitives/dictionary.ts";
-import { type Closure, type Data, emptyList, type MapEntry, unit, type Value } from "../value.ts";
+import { type Bytes, type Closure, type Data, emptyList, type MapEntry, unit, type Value } from "../value.ts";
 import { newCopy, writeText } from "./byte-strings.ts";
 import { afterHead, lengthAt } from "./heads.ts";
 import { type Input, readBool, readBytes, readInt, readRat, readText } from "./read-scalars.ts";
@@ -32,7 +32,7 @@ function readPart(input: KeyInput, order: string): Value {
     case freeKinds.text:
       return readText(input);
     case freeKinds.bytes:
-      return readBytes(input);
+      return readKeyBytes(input, order);
     case freeKinds.rat:
       return readRat(input, true);
     case freeKinds.list: {
@@ -60,6 +60,16 @@ function readNumber(input: Input): number {
   const low = (bytes[at] ?? 0) & 0x1f;
   input.at = low < 24 ? at + 1 : afterHead(bytes, at);
   return low < 24 ? low : lengthAt(bytes, at);
+}
+
+/** V8 copies shorter slices. A longer one would keep the whole `order` alive. */
+const copiedBytesMax = 12;
+
+function readKeyBytes(input: Input, order: string): Bytes {
+  const length = lengthAt(bytes, input.at);
+  if (length > copiedBytesMax) return readBytes(input);
+  input.at += 1 + length;
+  return { bytes: order.slice(input.at - length, input.at) };
 }
 
 function readClosure(input: KeyInput, order: string): Closure {
