@@ -6,9 +6,7 @@ import { fileURLToPath } from "node:url";
 import test from "ava";
 import type { Verdict } from "../../bench/check/judge.ts";
 import { ratioGroups } from "../../bench/check/ratios/groups.ts";
-import { validatorSeries } from "../../bench/cores/figures.ts";
 import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
-import { poolSeries } from "../../bench/harness/cores-part.ts";
 import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
@@ -325,19 +323,6 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   t.is(measuredRatios.length, 3);
   for (const { name, median, min, max } of measuredRatios) t.true(min > 0 && min <= median && median <= max, name);
   leftNothing(t, folders);
-});
-
-withMasks("the part cores of all has the rows of the pool (needs taskset)", async (t) => {
-  const folders = benchFolders(t);
-  const args = ["all", "--quick", "--runs", "1", "--only", "cores", "--set", "threads.layout=single"];
-  const { code, stderr } = await runBench(folders, [...args, "--out", folders.out]);
-  t.is(code, 0, stderr);
-  const { rows } = JSON.parse(readFileSync(join(folders.out, "cores.json"), "utf8"));
-  for (const name of [poolSeries, validatorSeries])
-    t.true(
-      rows.some(({ series, metric }) => series.startsWith(name) && metric === "rate"),
-      name,
-    );
 });
 
 test.serial("all goes on after a part that fails, and names it", async (t) => {

@@ -131,6 +131,7 @@ export const inBoth: readonly string[] = ["liars/liars"];
 
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
 export const repeats: readonly string[] = [
+  "e2e/bench-all",
   "hopper/run/flags",
   "package/npm-versions",
   "pages/benchmarking",
