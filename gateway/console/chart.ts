@@ -58,11 +58,14 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) =
   const { ctx, bbox } = plot;
   const ratio = devicePixelRatio;
   const rowEnds = Array<number>(markRows).fill(Number.NEGATIVE_INFINITY);
+  const labels: { mark: Mark; start: number; top: number; width: number }[] = [];
+  const colourOf = ({ kind }: Mark): string => colour(kind === "bad" ? "--bad" : "--gold");
   ctx.save();
   ctx.font = `600 ${11 * ratio}px system-ui, sans-serif`;
   ctx.textBaseline = "top";
   ctx.textAlign = "left";
-  for (const { time, text, kind } of marks) {
+  for (const mark of marks) {
+    const { time, text, kind } = mark;
     const x = plot.valToPos(time, "x", true);
     if (x < bbox.left) continue;
     const width = ctx.measureText(text).width + 10 * ratio;
@@ -70,7 +73,7 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) =
     const start = isNearEdge ? x - width + 6 * ratio : x + 4 * ratio;
     const row = rowEnds.findIndex((end) => end < start);
     const top = row < 0 ? bbox.top : bbox.top + (row - markRows) * markRowPx * ratio;
-    ctx.strokeStyle = ctx.fillStyle = colour(kind === "bad" ? "--bad" : "--gold");
+    ctx.strokeStyle = colourOf(mark);
     ctx.setLineDash(kind === "bad" ? [] : [4 * ratio, 3 * ratio]);
     ctx.lineWidth = ratio;
     ctx.beginPath();
@@ -79,7 +82,14 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: (name: string) =
     ctx.stroke();
     if (row < 0) continue;
     rowEnds[row] = start + width;
-    ctx.fillText(text, start, top);
+    labels.push({ mark, start, top, width: ctx.measureText(text).width });
+  }
+  // Last, and on their own background, since another mark's line may cross them.
+  for (const { mark, start, top, width } of labels) {
+    ctx.fillStyle = colour("--panel");
+    ctx.fillRect(start, top, width, (markRowPx - 2) * ratio);
+    ctx.fillStyle = colourOf(mark);
+    ctx.fillText(mark.text, start, top);
   }
   ctx.restore();
 }
