@@ -23,6 +23,20 @@ export function worstRate(totals: readonly Total[], fromMs: number, toMs: number
   );
 }
 
+/**
+ * The rate of a whole flood without its first and last `edgeMs`, or quarter if that is less. Over long round trips, its start and the wait
+ * for its last answers would lower the rate by a fifth. Undefined if all answers came between two totals.
+ */
+export function steadyRate(totals: readonly Total[], edgeMs: number): number | undefined {
+  const growing = totals.filter(({ answered }, place) => place > 0 && answered > at(totals, place - 1).answered);
+  if (growing.length < 2) return undefined;
+  const firstMs = at(growing, 0).atMs;
+  const lastMs = at(growing, growing.length - 1).atMs;
+  const cutMs = Math.min(edgeMs, (lastMs - firstMs) / 4);
+  // Between two rare bursts, the middle may have no answer.
+  return rateBetween(totals, firstMs + cutMs, lastMs - cutMs) || undefined;
+}
+
 function answeredAt(totals: readonly Total[], ms: number): number {
   const next = totals.findIndex(({ atMs }) => atMs >= ms);
   if (next <= 0) return totals.at(next)?.answered ?? 0;

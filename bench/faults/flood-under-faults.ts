@@ -16,7 +16,7 @@ import { settingsOf } from "../harness/workloads.ts";
 import type { Figure } from "../regions/region-figures.ts";
 import type { Measured } from "../report/run-file.ts";
 import { labelled, summarize } from "../report/series.ts";
-import { rateBetween, type Total, windowMs, worstRate } from "./answer-rates.ts";
+import { rateBetween, steadyRate, type Total, windowMs, worstRate } from "./answer-rates.ts";
 import { faultKinds } from "./fault-kinds.ts";
 import {
   type EndedFault,
@@ -83,7 +83,7 @@ export async function floodUnderFaults(
     await using faulty = await startFaultyCluster(faultKinds[fault], { ...variant, label: name }, use, session);
     await warmUp(faulty.cluster, { name, floods: [flood], extent: extents.warmUp }, session);
     const calmFlood = { ...flood, seconds: calmSeconds };
-    const { commandsPerSecond: calm, regional } = await observe(faulty.cluster, calmFlood, name, session.journal);
+    const { calm, regional } = await floodWithoutFault(faulty, calmFlood, name, session);
     const measured = await floodWithFault(faulty, flood);
     const { totals, fromMs, toMs, ended } = measured;
     for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
@@ -137,6 +137,19 @@ function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposab
   const tryToCount = (): void => void count().catch(() => undefined);
   tryToCount();
   return setInterval(tryToCount, countEveryMs);
+}
+
+/** Measures the rate as under the fault: while the flood runs at its full rate. */
+async function floodWithoutFault(
+  { cluster }: FaultyCluster,
+  flood: TimedFlood,
+  name: string,
+  { journal }: Session,
+): Promise<{ readonly calm: number; readonly regional: readonly Figure[] }> {
+  const totals: Total[] = [];
+  using _counting = countAnswers(cluster, totals);
+  const { commandsPerSecond, regional } = await observe(cluster, flood, name, journal);
+  return { calm: steadyRate(totals, 1000 * leadInSeconds) ?? commandsPerSecond, regional };
 }
 
 type Faulted = { readonly totals: Total[]; readonly fromMs: number; readonly toMs: number; readonly ended: EndedFault };

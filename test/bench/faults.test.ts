@@ -1,7 +1,7 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
 import { renderComparison } from "../../bench/compare.ts";
-import { rateBetween, worstRate } from "../../bench/faults/answer-rates.ts";
+import { rateBetween, steadyRate, worstRate } from "../../bench/faults/answer-rates.ts";
 import { checkCounts, haveSameEnd } from "../../bench/faults/audit-logs.ts";
 import { momentMetrics, victimMetric } from "../../bench/faults/fault.ts";
 import { createFrameRewriter } from "../../bench/faults/frame-rewriter.ts";
@@ -101,6 +101,15 @@ test("the worst five seconds contain the whole pause, wherever it is", (t) => {
     t.is(worstRate(totals, 0, 20_000), 600);
     t.is(worstRate(totals, pauseMs, pauseMs + 2000), 0);
   }
+});
+
+test("the rate before a fault leaves out the flood's slow start and its last answers", (t) => {
+  const totals = [0, 0, 100, 600, 1100, 1600, 2100, 2600, 2610, 2610].map((answered, s) => ({
+    atMs: 1000 * s,
+    answered,
+  }));
+  t.is(steadyRate(totals, 1000), 500);
+  t.is(steadyRate(totals.slice(0, 3), 1000), undefined);
 });
 
 test("the audit waits for a node that is behind, and fails if two logs or states differ", (t) => {
