@@ -36,7 +36,7 @@ export function stepPassively(state: State, event: Event): Effect[] {
       state.tick++;
       return isClosed ? [] : answerHeld(state);
     case "learned":
-      return isClosed ? [] : onLearned(state, event.segments, event.certificate);
+      return isClosed ? [] : onLearned(state, event);
     case "syncRequest":
       return isClosed ? [] : onSyncRequest(state, event.value);
     default:

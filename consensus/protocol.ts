@@ -69,8 +69,7 @@ export type Event =
   | { readonly kind: "replicated"; readonly certificate: Certificate }
   /** The commit tracker formed or received a commit certificate. */
   | { readonly kind: "committed"; readonly certificate: Certificate }
-  /** Committed entries that a learner has checked, with the certificate for the last one. */
-  | { readonly kind: "learned"; readonly segments: readonly Segment[]; readonly certificate: Certificate }
+  | Learned
   /**
    * This node's state machine has applied all entries up to `index`. `spent` is the time in microseconds that each
    * client's commands took since the last report.
@@ -142,6 +141,14 @@ export type Effect =
   | { readonly kind: "note"; readonly level: "info" | "warn"; readonly text: string }
   /** More than f validators lie: stop the node and show why. */
   | { readonly kind: "halt"; readonly reason: string };
+
+/** Committed entries that a learner has checked, with the certificate for the last one. `isFar` if it will fetch many more. */
+export type Learned = {
+  readonly kind: "learned";
+  readonly segments: readonly Segment[];
+  readonly certificate: Certificate;
+  readonly isFar?: boolean;
+};
 
 /** How late a tick comes, in ticks. */
 export type TickDelay = {

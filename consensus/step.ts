@@ -110,7 +110,7 @@ function react(state: State, event: Event): Effect[] {
     case "stopping":
       return onStopping(state);
     case "learned":
-      return onLearned(state, event.segments, event.certificate);
+      return onLearned(state, event);
     case "replicated":
       return onReplicated(state, event.certificate);
     case "committed":

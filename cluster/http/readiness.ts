@@ -58,12 +58,12 @@ export function readyChecks(status: NodeStatus): ReadyCheck[] {
       ok: starting === undefined,
       detail: starting === undefined ? "replayed" : `${starting.applied} of ${starting.total} entries replayed`,
     },
-    ...(catchUp?.isBehind === true
+    ...(catchUp?.isBehind === true || catchUp?.isStarting === true
       ? [
           {
             name: "behind",
             ok: false,
-            detail: `at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
+            detail: `${catchUp.isBehind ? "" : "catching up after the start, "}at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
           },
         ]
       : []),

@@ -46,7 +46,7 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
   };
   let catchUp: RunningCatchUp | undefined;
   const moreFacts = (): object => ({
-    catchUp: catchUp?.standing(),
+    catchUp: catchUp?.standing() ?? { stage: "current", isBehind: false, isStarting: true },
     allocatedBytes: getHeapStatistics().total_allocated_bytes,
     batch_wait_duration: durationsOf(poolTimes.histogram),
     commit_duration: durationsOf(commits.histogram),

@@ -15,7 +15,19 @@ import { removedNodes } from "../../wire/configuration.ts";
 import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
 import { knownCommitIndex } from "./learner.ts";
-import { behindMs, logBudgetMs, nearEntriesMax, retryMs, retryMsMax, stalledMs, syncMs, tickMsMax } from "./limits.ts";
+import {
+  behindMs,
+  budgetMsPerEntry,
+  logBudgetMs,
+  nearEntriesMax,
+  nearMs,
+  retryMs,
+  retryMsMax,
+  stalledMs,
+  syncMs,
+  syncMsMax,
+  tickMsMax,
+} from "./limits.ts";
 import { faultyIn, trustedOf } from "./offers.ts";
 import type { Config, Effect, Event, Need, Position, SessionEvent, StageName } from "./protocol.ts";
 import {
@@ -46,8 +58,8 @@ export type Stage =
   | { readonly kind: "fetchingSnapshot"; readonly session: Session; readonly transfer: Transfer }
   | { readonly kind: "installing"; readonly session: Session; readonly why: Need["why"] };
 
-/** The oldest commit index that the replica knows of and has not reached, and for how long. */
-type Lag = { readonly index: number; readonly ms: number };
+/** The oldest commit index that the replica knows of and has not reached, for how long, and where the replica stood at first. */
+type Lag = { readonly index: number; readonly ms: number; readonly from: number };
 
 export type CatchUp = {
   readonly config: Config;
@@ -61,6 +73,9 @@ export type CatchUp = {
   lag: Lag | undefined;
   unapplied: Lag | undefined;
   isBehind: boolean;
+  /** True until it has nearly caught up for the first time, and since when it knows a leader meanwhile. */
+  isStarting: boolean;
+  ledSince: number | undefined;
   /** The index of the snapshot whose chunks may be on the disk. */
   begun: number | undefined;
   /** Transfers in a row without success, and the earliest time for the next. */
@@ -73,6 +88,8 @@ export type Standing = {
   /** How far the log is committed; undefined before enough validators have answered. */
   readonly knownIndex: number | undefined;
   readonly isBehind: boolean;
+  /** True after a node's start, until it has nearly caught up. */
+  readonly isStarting?: boolean;
 };
 
 export function createCatchUp(config: Config): CatchUp {
@@ -86,6 +103,8 @@ export function createCatchUp(config: Config): CatchUp {
     lag: undefined,
     unapplied: undefined,
     isBehind: false,
+    isStarting: config.self !== undefined,
+    ledSince: undefined,
     begun: config.begun,
     failures: 0,
     retryAt: 0,
@@ -97,8 +116,8 @@ export function sessionOf({ stage }: CatchUp): Session | undefined {
 }
 
 /** Summary for status, readiness and metrics. */
-export function standingOf({ stage, knownIndex, isBehind }: CatchUp): Standing {
-  return { stage: stage.kind, knownIndex, isBehind };
+export function standingOf({ stage, knownIndex, isBehind, isStarting }: CatchUp): Standing {
+  return { stage: stage.kind, knownIndex, isBehind, ...(isStarting && { isStarting }) };
 }
 
 /** Changes `state` by one event and returns the effects to carry out, in order. `now` is a monotonic time in milliseconds. */
@@ -189,6 +208,7 @@ function measureLag(state: CatchUp, position: Position, now: number, waitedMs: n
   state.knownIndex = (session && knownIndexOf(session)) ?? syncIndex;
   const known = Math.max(state.knownIndex ?? 0, position.fetchedIndex ?? 0);
   state.lag = lagAfter(state.lag, fetchedIndex, known, waitedMs);
+  if (state.isStarting) state.isStarting = !endsStart(state, position, known, now);
   state.unapplied = lagAfter(state.unapplied, appliedIndex, known, now - (state.tickedAt ?? now));
   if (fetchedIndex > 1 && fetchedIndex === state.knownIndex) state.isNew = false;
   const isFar = known > fetchedIndex + nearEntriesMax || appliedIndex < fetchedIndex;
@@ -203,19 +223,33 @@ function measureLag(state: CatchUp, position: Position, now: number, waitedMs: n
   state.effects.push({ kind: "note", level: isBehind ? "warn" : "info", text });
 }
 
+/**
+ * True once a node has applied, within `nearMs`, all that it knew to be committed. This knowledge counts only `nearMs` after it
+ * has met the leader: peers first send the messages that they have kept for it.
+ */
+function endsStart(state: CatchUp, { appliedIndex, leader }: Position, known: number, now: number): boolean {
+  state.ledSince = leader === undefined ? undefined : (state.ledSince ?? now);
+  const { index, ms } = state.unapplied ?? { index: known, ms: 0 };
+  const isInformed = leader === state.config.self || now - ms >= (state.ledSince ?? now) + nearMs;
+  return isInformed && ms < nearMs && appliedIndex >= Math.min(index, known);
+}
+
 function lagAfter(lag: Lag | undefined, reached: number, known: number, passedMs: number): Lag | undefined {
-  if (lag !== undefined && reached < Math.min(lag.index, known)) return { index: lag.index, ms: lag.ms + passedMs };
-  return reached < known ? { index: known, ms: 0 } : undefined;
+  if (lag !== undefined && reached < Math.min(lag.index, known)) return { ...lag, ms: lag.ms + passedMs };
+  return reached < known ? { index: known, ms: 0, from: reached } : undefined;
 }
 
 /** Opens or closes the session. */
 function chooseWay(state: CatchUp, position: Position, now: number): void {
   const { stage, lag, knownIndex = 0, effects } = state;
   const session = sessionOf(state);
-  const isFar = session !== undefined && knownIndex > (position.fetchedIndex ?? position.appliedIndex) + nearEntriesMax;
-  const isSyncSlow = lag !== undefined && lag.ms >= syncMs;
+  const { appliedIndex, fetchedIndex = appliedIndex } = position;
+  // Without the word of f+1 validators, a leader that claims a longer log could prolong the start forever.
+  const keepsSession = session !== undefined && (knownIndex > fetchedIndex + nearEntriesMax || state.isStarting);
+  const earnedMs = state.isStarting && lag !== undefined ? (fetchedIndex - lag.from) * budgetMsPerEntry : 0;
+  const isSyncSlow = lag !== undefined && lag.ms >= Math.min(syncMs + earnedMs, syncMsMax);
   const isDownloading = stage.kind === "fetchingSnapshot" && stage.transfer.chosen !== undefined;
-  const needsSession = position.needsLearner || isSyncSlow || isFar || isDownloading;
+  const needsSession = position.needsLearner || isSyncSlow || keepsSession || isDownloading;
   // SYNC has brought a change that the learner has not seen.
   const isOutdated = session !== undefined && position.inForce.origin.index > session.learner.inForce.origin.index;
   if (needsSession && !isOutdated && position.isRetired !== true) {

@@ -18,10 +18,14 @@ export const allPartsBytesMax: number = 2 * gatheredBytesMax;
 
 /** A validator that SYNC has not brought up to date within this time also asks as a learner. */
 export const syncMs = 2_000;
+/** After its start, each entry that it gets adds `budgetMsPerEntry` to that time, up to this: a learner would fetch the same entries. */
+export const syncMsMax = 15_000;
 /** A replica is behind if it lacks an entry that it has known to be committed for this long. */
 export const behindMs = 5_000;
 /** A replica has nearly caught up if it lacks at most this many entries. */
 export const nearEntriesMax = 1024;
+/** After its start, a node has nearly caught up if it applies committed entries within this time. Peers dial it again within this time too. */
+export const nearMs = 1_000;
 /** How long nodes have to report the members and their commit index before those that answered decide. */
 export const membersMs = 2_000;
 /** Time between two requests for such a report while a decision waits for it. */

@@ -9,18 +9,16 @@ import { quorumOf } from "../../wire/quorum.ts";
 import type { ClientId, Configuration, NodeId, RequestId } from "../../wire/types.ts";
 import { isActive } from "../change.ts";
 import { appliedIndexOf } from "../pacing/backlog.ts";
-import type { Event as CoreEvent } from "../protocol.ts";
-import { type State as Core, commitIndexOf } from "../state.ts";
+import type { Learned } from "../protocol.ts";
+import { type State as Core, commitIndexOf, leaderOf } from "../state.ts";
 import { lastIndex } from "../tail.ts";
 import { seesProgress } from "../timers.ts";
 import { type CatchUp, catchUp, createCatchUp, sessionOf } from "./catch-up.ts";
 import { nearEntriesMax } from "./limits.ts";
 import { hasBegun, reportedCommitIndex } from "./node-reports.ts";
 import type { Config, Effect, Event, Position } from "./protocol.ts";
-import { newestOf, type Session } from "./session.ts";
+import { knownIndexOf, newestOf, type Session } from "./session.ts";
 import { knownIndex } from "./sync.ts";
-
-type Learned = Extract<CoreEvent, { kind: "learned" }>;
 
 export type NodeEffect =
   | Exclude<Effect, { kind: "committed" | "configured" }>
@@ -62,10 +60,16 @@ export function askingIdOf(self: NodeId, configuration: Configuration): ClientId
 export function catchUpNode({ state, waiting }: NodeCatchUp, event: Event, now: number): NodeEffect[] {
   const effects: NodeEffect[] = [];
   for (const effect of catchUp(state, event, now)) {
-    if (effect.kind === "committed") waiting.push({ ...effect, kind: "learned" });
+    if (effect.kind === "committed") waiting.push({ ...effect, kind: "learned", isFar: isLearnerFar(state) });
     else if (effect.kind !== "configured") effects.push(effect);
   }
   return effects;
+}
+
+/** True if f+1 validators have committed far more than the learner has got. */
+function isLearnerFar(state: CatchUp): boolean {
+  const session = sessionOf(state);
+  return session !== undefined && (knownIndexOf(session) ?? 0) > session.learner.index + nearEntriesMax;
 }
 
 /** Whether this node has a link from another one. */
@@ -82,8 +86,9 @@ export function tickNode(node: NodeCatchUp, core: Core, now: number, isReachedBy
 }
 
 function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Position {
-  const { configuration, origin, tail, role, sync, backlog } = core;
-  const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
+  const { configuration, origin, tail, sync, backlog } = core;
+  const leader = leaderOf(core);
+  const hasLeader = leader !== undefined;
   // In a slow round, peers have nothing to answer.
   const isOnlySlow = seesProgress(core) && knownIndex(core) <= lastIndex(tail) && core.pendingCommit === undefined;
   // A validator that began to learn goes on until there is a leader to follow.
@@ -96,6 +101,7 @@ function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Posi
     hasRoom: waiting.length < waitingMax,
     needsLearner: !isActive(core) || isLost,
     syncIndex: knownIndex(core),
+    leader,
     isRetired: farewell !== undefined,
   };
 }

@@ -74,6 +74,8 @@ export type Position = {
   readonly needsLearner: boolean;
   /** For a validator: the index up to which SYNC is fetching entries. */
   readonly syncIndex?: number;
+  /** For a validator: the leader that it follows or is. */
+  readonly leader?: NodeId | undefined;
   /** For a removed node: it gets no more entries, and asks for none. */
   readonly isRetired?: boolean;
   readonly need?: Need | undefined;

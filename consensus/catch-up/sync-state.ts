@@ -27,6 +27,8 @@ export type Sync = {
   aheadIndex: LogIndex;
   /** When this node last asked one that is in a later configuration. */
   aheadTick: number;
+  /** No committed entries are requested before this tick: a learner is fetching the same ones. */
+  pausedUntil: number;
   /** Parts of an answer that has not reached its certificate. */
   gathered: Gathered | undefined;
 };
@@ -47,6 +49,7 @@ export function createSync(tick: number, commitIndex: LogIndex): Sync {
     earlyAt: noIndex,
     aheadIndex: commitIndex,
     aheadTick: tick,
+    pausedUntil: 0,
     gathered: undefined,
   };
 }

@@ -13,7 +13,7 @@ import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
 import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
 import { patienceTicks } from "../pacing/round-time.ts";
-import type { Effect, SyncHeader } from "../protocol.ts";
+import type { Effect, Learned, SyncHeader } from "../protocol.ts";
 import { contradictedLeader } from "../shown-lies.ts";
 import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
 import { lastIndex } from "../tail.ts";
@@ -84,6 +84,7 @@ export function askAhead(state: State, node: NodeId): Effect[] {
 }
 
 function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
+  if (state.tick < state.sync.pausedUntil) return [];
   const others = nodes.filter((node) => node !== state.config.self);
   const node = others[state.sync.fetchAttempts++ % Math.max(1, others.length)];
   state.sync.fetchFailures++;
@@ -112,7 +113,7 @@ export function onAnswerArriving(state: State, node: NodeId, index: LogIndex): E
 
 function askEarly(state: State, node: NodeId): Effect[] {
   const commitIndex = commitIndexOf(state);
-  if (state.sync.earlyAt === commitIndex) return [];
+  if (state.sync.earlyAt === commitIndex || state.tick < state.sync.pausedUntil) return [];
   state.sync.earlyAt = commitIndex;
   state.sync.fetchTick = state.tick;
   const known = Math.max(state.pendingCommit?.index ?? 0, state.sync.aheadIndex);
@@ -155,7 +156,8 @@ function askOn(state: State, { node, end }: SyncHeader, fresh: readonly Segment[
 }
 
 /** Adopts what a learner has checked. A node that is no validator gets all entries this way. */
-export function onLearned(state: State, segments: readonly Segment[], certificate: Certificate): Effect[] {
+export function onLearned(state: State, { segments, certificate, isFar }: Learned): Effect[] {
+  state.sync.pausedUntil = isFar ? state.tick + state.config.electionTimeoutTicksMin : 0;
   const commitIndex = commitIndexOf(state);
   const fresh = segments.flatMap((segment) => entriesAbove(segment, commitIndex) ?? []);
   if (fresh[0]?.first !== commitIndex + 1) return [];

@@ -1,7 +1,8 @@
 /** With f lying sources, catching up takes at most three times as long as without, plus five seconds. */
 
 import test from "ava";
-import { catchUp, createCatchUp } from "../../consensus/catch-up/catch-up.ts";
+import { catchUp, createCatchUp, sessionOf, standingOf } from "../../consensus/catch-up/catch-up.ts";
+import { nearMs, syncMs, syncMsMax } from "../../consensus/catch-up/limits.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { createHistory, lastIndex, race, type Source } from "./catch-up-race.ts";
@@ -65,6 +66,20 @@ test("a replica says that it is behind, and that it has caught up", (t) => {
   t.regex(notes.join("\n"), /^behind the cluster: at index \d+ of 598\ncaught up at index 598$/);
 });
 
+test("a starting validator asks as a learner only if SYNC falls below a good pace, or takes very long", (t) => {
+  const learnsFromMs = (entriesPerMs) => {
+    let learnsAt: number | undefined;
+    let clock = 0;
+    const at = (now) => {
+      clock = now;
+      return { appliedIndex: entriesPerMs * now, syncIndex: 1e9 };
+    };
+    startMs(at, (state) => (learnsAt ??= sessionOf(state) && clock));
+    return learnsAt;
+  };
+  t.deepEqual([0, 2.5, 10].map(learnsFromMs), [syncMs, 2 * syncMs, syncMsMax]);
+});
+
 test("a validator whose source of SYNC answers is slow asks the others as a learner, until it has caught up", (t) => {
   const { members } = four;
   const state = createCatchUp(race(four, times(4, { disk: four.whole })).state.config);
@@ -81,4 +96,54 @@ test("a validator whose source of SYNC answers is slow asks the others as a lear
   const stages = Array.from({ length: 25 }, (_, tick) => stageAt(100 * tick, tick));
   t.deepEqual([stages.lastIndexOf("syncing"), stages.indexOf("learning")], [19, 20]);
   t.is(stageAt(2_500, lastIndex), "current");
+});
+
+/** Ticks a starting validator ten times a second, and returns when its start ends. `at` gives its position at each time. */
+function startMs(at, onTick = () => undefined) {
+  const { members } = four;
+  const { hash, checks, origin } = members;
+  const state = createCatchUp({ hash, checks, client: 0, self: 3, peers: [], reportMs: 1000 });
+  for (let now = 0; now < 60_000; now += 100) {
+    const usual = { committed: origin, inForce: members, hasRoom: true, needsLearner: false, leader: 0 };
+    catchUp(state, { kind: "tick", position: { ...usual, ...at(now) } }, now);
+    if (!standingOf(state).isStarting) return now;
+    onTick(state);
+  }
+  return undefined;
+}
+
+test("a node's start ends once it applies committed entries within a second, however many those are", (t) => {
+  const level = { appliedIndex: 8, syncIndex: 8 };
+  t.is(
+    startMs(() => level),
+    nearMs,
+  );
+  t.is(
+    startMs(() => ({ ...level, leader: 3 })),
+    0,
+    "it leads",
+  );
+  t.is(
+    startMs(() => ({ ...level, leader: undefined })),
+    undefined,
+  );
+  const afterOldMessages = (now) =>
+    now < nearMs ? level : { appliedIndex: Math.min(10 * now, 80_000), syncIndex: 80_000 };
+  t.is(startMs(afterOldMessages), 8100);
+  const inFlood = (behindMs) => (now) => ({ appliedIndex: 50 * now, syncIndex: 50 * (now + behindMs) });
+  t.deepEqual(
+    [900, 1200].map((ms) => startMs(inFlood(ms)) <= 3000),
+    [true, false],
+  );
+});
+
+test("a leader that claims a longer log prolongs a node's start only until the others have answered", (t) => {
+  const answer = (state) => {
+    const session = sessionOf(state);
+    for (const [node, source] of session?.learner.sources ?? []) {
+      source.commitIndex = node === 0 ? 1e9 : 0;
+      session.members.reports.set(node, { commitIndex: source.commitIndex, configurationIndex: 0 });
+    }
+  };
+  t.true(startMs(() => ({ appliedIndex: 0, syncIndex: 1e9 }), answer) <= syncMs + 300);
 });

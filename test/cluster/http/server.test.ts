@@ -44,6 +44,11 @@ test("a node is alive at once, and ready when its log is replayed, a leader know
     "[+] log: replayed\n[+] leader: node 1\n[+] quorum: 3 of 4 connected, 3 needed\nready\n",
   );
 
+  const catchUp = { stage: "syncing", knownIndex: 80_000, isBehind: false, isStarting: true } as const;
+  const returned = await (await served(t, () => sampleStatus({ catchUp }))).get("/readyz?verbose");
+  t.is(returned.code, 503);
+  t.regex(returned.text, /\[-\] behind: catching up after the start, at index \d+ of 80000/);
+
   const away = { id: 1, connected: false, queuedBytes: 0, dropped: 0 };
   const lonely = sampleStatus({ leader: null, starting: { applied: 45, total: 100 }, peers: [away, away, away] });
   const starting = await served(t, () => lonely);
