@@ -9,11 +9,12 @@
  * Rule  docs/internals/requests.md, Clients, Validators as clients
  */
 
+import { createTurns } from "../consensus/pacing/turns.ts";
 import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
-import { answerRepeats } from "./applier/answer-repeats.ts";
+import { answerLargeRepeats, answerRepeats } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
@@ -22,7 +23,7 @@ import { createComparisons, disagreementOf } from "./applier/disagreement.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
 import { expiryDefault } from "./applier/expire-results.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
-import { dropAnswers } from "./applier/results-kept.ts";
+import { answerBytesMax, dropAnswers } from "./applier/results-kept.ts";
 import { createResultsMemory } from "./applier/results-memory.ts";
 import { createStateHashes, wantHash } from "./applier/state-hash.ts";
 import { createTimeSpent, removeSpent, spendOn } from "./applier/time-spent.ts";
@@ -74,7 +75,7 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
-    repeatsAnswered: { byPayer: new Map(), largePaidAt: Number.NEGATIVE_INFINITY },
+    repeats: { payers: new Map(), large: createTurns(answerBytesMax), paidAt: Number.NEGATIVE_INFINITY },
     appliedIndex,
   };
 }
@@ -115,8 +116,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       compare(state);
       return [];
     case "drained": {
+      const repeatsWait = answerLargeRepeats(state);
       const posts = [...answer(state), ...answerQueries(state)];
-      for (const wait of [encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
+      for (const wait of [repeatsWait, encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
         if (wait !== undefined) state.io.later(wait);
       }
       return posts;

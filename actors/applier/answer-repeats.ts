@@ -1,82 +1,89 @@
-/** Answers commands that were sent again, at the cost of the member that delivered them: a result may be far larger. */
+/**
+ * Answers commands that were sent again. A small result leaves at once, at the cost of the member that delivered the command. Large
+ * results wait for one budget that all clients share in turns. None is dropped, since its client would learn of that only by a silence.
+ */
+import { addItem, nextItem, removeItem, type Turns } from "../../consensus/pacing/turns.ts";
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
-import { createRequestWindow, mark, type RequestWindow, tookNoEffect } from "../../consensus/request-window.ts";
+import {
+  createRequestWindow,
+  mark,
+  type RequestWindow,
+  requestWindowWidth,
+  tookNoEffect,
+} from "../../consensus/request-window.ts";
 import { type Post, tally } from "../mailbox.ts";
 import { costs, isPeerAccount } from "../receiver/accounts.ts";
 import type { State } from "./applier-state.ts";
 import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
 
-export type RepeatsAnswered = {
-  /** For each client's account: window i has the requests that were answered again more than i times. */
-  readonly byPayer: Map<number, RequestWindow[]>;
-  /** The time at which the large answers of all clients are paid for. */
-  largePaidAt: number;
+/** Of a client's account. Window i has the requests that it has repeated more than i times; `waiting` names its large results in `large`. */
+type Payer = { readonly windows: readonly RequestWindow[]; readonly waiting: Set<string> };
+
+export type Repeats = {
+  readonly payers: Map<number, Payer>;
+  readonly large: Turns<{ readonly repeated: RepeatedCommand; readonly bytes: number; readonly of: Payer }>;
+  /** The time at which the budget has paid for all large results so far. */
+  paidAt: number;
 };
 
-type Charge = { cost: number; waste: number };
-
-/**
- * The most that one account spends before the receiver learns of it: a batch of small results, or a megabyte of large
- * ones. Further commands get no answer, and their client asks again.
- */
-export const repeatsCostMax = 50_000;
-
-/**
- * So many repeats of a small result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's
- * retries. For a large result, only the first repeat is none.
- */
+/** So many repeats of a result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's retries. */
 export const usefulRepeatsMax = 6;
+/** The budget for large results, and how far ahead of it they may be. Each piece of mail costs a signature, so they leave in steps. */
+export const repeatedBytesPerMs = 8000;
+export const aheadMs = 500;
+const stepMs = 30;
 
-/**
- * The cost of the large results that all clients together get again at once, and its income: a twentieth of the time. First repeats count too,
- * since a client can save up many large results.
- */
-const largeCostMax = 2 * repeatsCostMax;
-const largeCostPerMs = 50;
+const keyOf = ({ client, request }: RepeatedCommand): string => `${client}/${request}`;
 
 /** Queues the answers, and returns the charges for them. */
 export function answerRepeats(state: State, requests: readonly RepeatedCommand[]): readonly Post[] {
-  const now = state.io.now();
-  const byPayer = new Map<number, Charge>();
+  const { results } = state;
+  const charges = new Map<number, readonly [payer: number, cost: number, waste: number]>();
   for (const repeated of requests) {
     const { payer } = repeated;
-    if (payer === undefined) {
-      repeatAnswer(state, repeated);
-      continue;
-    }
-    const charge = byPayer.get(payer) ?? { cost: 0, waste: 0 };
-    byPayer.set(payer, charge);
-    if (charge.cost >= repeatsCostMax) tally(state.counters, "repeats dropped");
-    else if (isPeerAccount(payer)) charge.cost += answerAtCost(state, repeated, unaskedBytesMax);
-    else answerClient(state, repeated, payer, charge, now);
+    const { owed, reads } = results;
+    const largeBytes = repeatAnswer(state, repeated, payer === undefined ? undefined : unaskedBytesMax);
+    if (payer === undefined) continue;
+    const cost = costs.repeat + (results.reads - reads) * costs.fileRead + (results.owed - owed) * costs.byteAnswered;
+    const isWaste = !isPeerAccount(payer) && !addRepeat(state, payer, repeated, largeBytes);
+    const waste = isWaste ? costs.item + costs.command + cost + largeBytes * costs.byteAnswered : 0;
+    const [, costBefore, wasteBefore] = charges.get(payer) ?? [payer, 0, 0];
+    charges.set(payer, [payer, costBefore + cost, wasteBefore + waste]);
   }
-  const charges = [...byPayer].map(([payer, { cost, waste }]) => [payer, cost, waste] as const);
-  return charges.length === 0 ? [] : [{ to: "receiver", mail: { kind: "charge", charges } }];
+  return charges.size === 0 ? [] : [{ to: "receiver", mail: { kind: "charge", charges: [...charges.values()] } }];
 }
 
-function answerClient(state: State, repeated: RepeatedCommand, payer: number, charge: Charge, now: number): void {
-  const { repeatsAnswered, results } = state;
-  const unpaid = Math.max(0, repeatsAnswered.largePaidAt - now) * largeCostPerMs;
-  const { owed } = results;
-  const cost = answerAtCost(state, repeated, unpaid < largeCostMax ? undefined : unaskedBytesMax);
-  const isLarge = results.owed - owed > unaskedBytesMax;
-  const isDropped = unpaid >= largeCostMax && results.owed === owed;
-  if (isLarge) repeatsAnswered.largePaidAt = now + (unpaid + cost) / largeCostPerMs;
-
-  const windows =
-    repeatsAnswered.byPayer.get(payer) ?? Array.from({ length: usefulRepeatsMax }, () => createRequestWindow());
-  repeatsAnswered.byPayer.set(payer, windows);
-  const unmarked = windows.find((window) => tookNoEffect(window, repeated.request));
-  if (isDropped) tally(state.counters, "repeats dropped");
-  else if (unmarked !== undefined) mark(unmarked, repeated.request);
-  const isWaste = isLarge || isDropped ? unmarked !== windows[0] : unmarked === undefined;
-  charge.cost += cost;
-  if (isWaste) charge.waste += costs.item + costs.command + cost;
+/** Counts a client's repeat, and lets a large result wait for its turn. Returns false if the repeat is waste. */
+function addRepeat({ repeats, counters }: State, payer: number, repeated: RepeatedCommand, bytes: number): boolean {
+  const of = repeats.payers.get(payer) ?? {
+    windows: Array.from({ length: usefulRepeatsMax }, () => createRequestWindow()),
+    waiting: new Set<string>(),
+  };
+  repeats.payers.set(payer, of);
+  if (bytes > 0 && (of.waiting.has(keyOf(repeated)) || of.waiting.size >= requestWindowWidth))
+    tally(counters, "repeats dropped");
+  else if (bytes > 0) {
+    of.waiting.add(keyOf(repeated));
+    addItem(repeats.large, payer, { repeated, bytes, of });
+  }
+  const unmarked = of.windows.find((window) => tookNoEffect(window, repeated.request));
+  if (unmarked !== undefined) mark(unmarked, repeated.request);
+  return unmarked !== undefined;
 }
 
-function answerAtCost(state: State, repeated: RepeatedCommand, bytesMax?: number): number {
-  const { results } = state;
-  const { owed, reads } = results;
-  repeatAnswer(state, repeated, bytesMax);
-  return costs.repeat + (results.reads - reads) * costs.fileRead + (results.owed - owed) * costs.byteAnswered;
+/** Queues the large results that the budget allows now. Returns the milliseconds until further ones are due, if any wait. */
+export function answerLargeRepeats(state: State): number | undefined {
+  const { repeats, io } = state;
+  if (repeats.large.size === 0) return undefined;
+  const now = io.now();
+  const waitMs = repeats.paidAt - (now + aheadMs - stepMs);
+  if (waitMs > 0) return Math.ceil(waitMs);
+  for (let next = nextItem(repeats.large); next !== undefined; next = nextItem(repeats.large)) {
+    if (repeats.paidAt > now + aheadMs) return stepMs;
+    repeats.paidAt = Math.max(repeats.paidAt, now) + next.bytes / repeatedBytesPerMs;
+    removeItem(repeats.large, next.bytes);
+    next.of.waiting.delete(keyOf(next.repeated));
+    repeatAnswer(state, next.repeated);
+  }
+  return undefined;
 }

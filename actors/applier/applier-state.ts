@@ -3,7 +3,7 @@
 import type { Entries } from "../../wire/entries.ts";
 import type { ClientId, Configuration, LogIndex } from "../../wire/types.ts";
 import type { Counters, Post } from "../mailbox.ts";
-import type { RepeatsAnswered } from "./answer-repeats.ts";
+import type { Repeats } from "./answer-repeats.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Comparisons } from "./disagreement.ts";
 import type { Pace } from "./encode-state.ts";
@@ -127,6 +127,6 @@ export type State = {
   spent: TimeSpent;
   /** Mail for answered queries that is not posted yet. */
   answered: Post[];
-  readonly repeatsAnswered: RepeatsAnswered;
+  readonly repeats: Repeats;
   appliedIndex: LogIndex;
 };

@@ -148,14 +148,18 @@ function renumber(state: State): void {
   }
 }
 
-/** A request that consensus saw as a repeat has taken effect here or is stale. In read-only mode, it sends all requests. */
-export function repeatAnswer(state: State, { client: id, request, leaf }: RepeatedCommand, bytesMax?: number): void {
+/**
+ * A request that consensus saw as a repeat has taken effect here or is stale. In read-only mode, it sends all requests.
+ * Returns the size of a result that is left out because of `bytesMax`, or 0.
+ */
+export function repeatAnswer(state: State, { client: id, request, leaf }: RepeatedCommand, bytesMax?: number): number {
   const client = clientOf(state, id);
   const standing = standingOf(client.window, request);
-  if (standing === "repeat") queueResultAgain(client.results, request, leaf, bytesMax);
+  if (standing === "repeat") return queueResultAgain(client.results, request, leaf, bytesMax);
   if (standing === "stale") refuseStale(client, request, leaf);
   const reason = state.io.machine.readOnly?.() ?? "";
   if (standing === "fresh" && reason !== "") queueRefusal(client.results, request, leaf, "readOnly", reason);
+  return 0;
 }
 
 /**

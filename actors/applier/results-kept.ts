@@ -226,23 +226,25 @@ export function keptResult(kept: ResultsKept, request: RequestId): Uint8Array | 
 
 /**
  * Queues the result of a request again that is in the window and has taken effect. If another command than the one
- * with this leaf used the request's number, queues a refusal. A result of more than `bytesMax` is left out.
+ * with this leaf used the request's number, queues a refusal. A result of more than `bytesMax` is left out, and its
+ * size is returned; otherwise 0.
  */
 export function queueResultAgain(
   kept: ResultsKept,
   request: RequestId,
   leaf: Digest,
   bytesMax: number = Number.POSITIVE_INFINITY,
-): void {
+): number {
   const found = findResult(kept, request);
-  if (found === undefined) return;
+  if (found === undefined) return 0;
   const { mark, part, start, end } = found;
   const tag = tagAt(leaf, 0);
   if (mark !== markOf(tag)) queueRefusal(kept, request, leaf, "void");
   else if (end === start) queueRefusal(kept, request, leaf, "old");
-  else if (end - start > bytesMax) return;
+  else if (end - start > bytesMax) return end - start;
   else if (part.at === undefined) queueAnswer(kept, tag, part.bytes, start, end);
   else queueAnswer(kept, tag, bytesOf(kept.memory, part, start, end), 0, end - start);
+  return 0;
 }
 
 /** Queues the answer that the command with this leaf cannot take effect any more. */

@@ -1,9 +1,9 @@
 import test from "ava";
-import { repeatsCostMax, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
+import { aheadMs, repeatedBytesPerMs, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
 import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
-import { clientAccountId, peerAccountId } from "../../actors/receiver/accounts.ts";
+import { clientAccountId, costs, peerAccountId } from "../../actors/receiver/accounts.ts";
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { digestAt, type Entries, emptyColumns, type Segment } from "../../wire/entries.ts";
@@ -266,44 +266,46 @@ test("replayed commands are not answered again, but their results are kept", (t)
   t.is(after.machine.applied.length, 3);
 });
 
-test("repeats of a large result are bounded and charged to their deliverer, and only a client gets them answered", (t) => {
+/** The clients' results that leave now, as "client/request". */
+function leaving(state: State): string[] {
+  return lists(receive(state, { kind: "drained" })).flatMap(({ client, results }) =>
+    results.map(({ request }) => `${client}/${request}`),
+  );
+}
+
+test("many repeats of a large result get one answer and are waste, and only a client gets them answered", (t) => {
   const { state } = applierAt();
   const segment = numbered(1, [1], new Uint8Array(64_000));
-  const answeredBytes = (): number =>
-    receive(state, { kind: "drained" }).reduce(
-      (sum, { mail }) => sum + (mail.kind === "results" ? mail.results.length : 0),
-      0,
-    );
   const repeatAs = (payer: number): readonly Post[] =>
     receive(state, { kind: "repeat", requests: Array(1000).fill({ ...repeated(segment), payer }) });
   receive(state, { kind: "apply", segments: [segment] });
-  const resultBytes = answeredBytes();
+  t.deepEqual(leaving(state), ["7/1"]);
 
   const payer = clientAccountId(7 as ClientId, true);
   const charges = repeatAs(payer).flatMap(({ mail }) => (mail.kind === "charge" ? mail.charges : []));
   t.deepEqual(
-    charges.map(([id, cost]) => [id, cost >= repeatsCostMax]),
-    [[payer, true]],
+    charges.map(([id, cost, waste]) => [id, cost, waste > 900 * 64_000 * costs.byteAnswered]),
+    [[payer, 1000 * costs.repeat, true]],
   );
-  t.is(answeredBytes(), 20 * resultBytes);
+  t.deepEqual(leaving(state), ["7/1"]);
 
   repeatAs(peerAccountId(2 as NodeId, true));
   receive(state, { kind: "apply", segments: [numbered(2, Array(1000).fill(1))] });
-  t.is(answeredBytes(), 0);
+  t.deepEqual(leaving(state), []);
 });
 
 test("a client's first repeats are no waste in any order, even if another has repeated its commands", (t) => {
-  for (const [bytes, useful] of [
-    [10, usefulRepeatsMax],
-    [2000, 1],
-  ]) {
+  for (const bytes of [10, 2000]) {
     const { state } = applierAt();
     const segments = [1, 2, 3].map((request) => numbered(request, [request], new Uint8Array(bytes)));
     receive(state, { kind: "apply", segments });
     for (const payer of [8, 7].map((client) => clientAccountId(client, true))) {
       const requests = segments.toReversed().map((segment) => ({ ...repeated(segment), payer }));
       const isWaste = () => receive(state, { kind: "repeat", requests })[0].mail.charges[0][2] > 0;
-      t.deepEqual(Array.from({ length: useful + 1 }, isWaste), [...Array(useful).fill(false), true]);
+      t.deepEqual(Array.from({ length: usefulRepeatsMax + 1 }, isWaste), [
+        ...Array(usefulRepeatsMax).fill(false),
+        true,
+      ]);
     }
   }
 });
@@ -325,19 +327,42 @@ test("first repeats of requests far below the window are no waste", (t) => {
   t.is(receive(state, { kind: "repeat", requests })[0].mail.charges[0][2], 0);
 });
 
-test("all clients share one budget for large results, and a dropped first repeat is answered later without waste", (t) => {
+test("all clients share one budget for large results in turns, and each result leaves without another repeat", (t) => {
   const { state } = applierAt();
+  const bytes = 64_000;
   let now = 0;
+  let dueAt: number | undefined;
   state.io.now = () => now;
-  const segments = Array.from({ length: 60 }, (_, at) => numbered(at + 1, [at + 1], new Uint8Array(64_000)));
-  receive(state, { kind: "apply", segments });
-  const wasteOf = (segment) => {
-    const requests = [{ ...repeated(segment), payer: clientAccountId(segment.first % 4, true) }];
-    return receive(state, { kind: "repeat", requests })[0].mail.charges[0][2];
+  state.io.later = (ms) => {
+    dueAt = now + ms;
   };
-  t.true(segments.every((segment) => wasteOf(segment) === 0));
-  t.is(state.counters["repeats dropped"], 21);
-  now = 2000;
-  t.true(segments.slice(-21).every((segment) => wasteOf(segment) === 0));
-  t.is(state.counters["repeats dropped"], 21);
+  const segments = range(1, 202).map((request) =>
+    numbered(request, [request], new Uint8Array(request < 202 ? bytes : 10)),
+  );
+  receive(state, { kind: "apply", segments });
+  leaving(state);
+  const repeatAs = (client, asked) =>
+    receive(state, {
+      kind: "repeat",
+      requests: asked.map((segment) => ({ ...repeated(segment), payer: clientAccountId(client, true) })),
+    });
+  repeatAs(7, segments.slice(0, 200));
+  const left = leaving(state);
+  const atOnce = left.length;
+  repeatAs(8, segments.slice(200));
+  t.deepEqual(leaving(state), ["7/202"], "a small result does not wait");
+  while (dueAt !== undefined) {
+    now = dueAt;
+    dueAt = undefined;
+    left.push(...leaving(state));
+    t.true((left.length - 1) * bytes <= (now + aheadMs) * repeatedBytesPerMs, `${left.length} results after ${now} ms`);
+  }
+  t.deepEqual(
+    left.toSorted(),
+    range(1, 201)
+      .map((request) => `7/${request}`)
+      .toSorted(),
+  );
+  t.true(left.indexOf("7/201") <= atOnce + 5, "the second client waits for one turn of the first");
+  t.true(now <= (201 * bytes) / repeatedBytesPerMs);
 });

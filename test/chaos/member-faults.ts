@@ -1,5 +1,6 @@
 /** The faults of faulty-members.ts. Client 0 is honest, and the others are faulty or help a faulty node. */
 import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { largeRepeats, prepareLargeResult, smallCommand, wrongSignatures } from "../../bench/faults/client-faults.ts";
 import type { RawClient } from "../../bench/faults/raw-client.ts";
 import type { JunoClient } from "../../client/client.ts";
@@ -10,7 +11,7 @@ import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { commandsPerMessageMax, entriesBytesMax } from "../../wire/limits.ts";
 import type { Term } from "../../wire/types.ts";
-import type { TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually, type TestCluster } from "../e2e/cluster-processes.ts";
 import { bodyOf } from "../wire/bodies.ts";
 import { frameOf } from "../wire/cluster.ts";
 
@@ -54,6 +55,35 @@ async function wasteTogether({ client, raw, others }: Stage): Promise<() => void
   };
 }
 
+/** Large results that a faulty client saves up: 20 MB. */
+const savedCount = 2000;
+/** In ticks of the fault: ten seconds, so that no repeat within a minute is waste. */
+const askEvery = 500;
+
+/** Each of these clients asks for all its saved-up results at once. */
+async function askForSavedResults(client: JunoClient, faulty: readonly RawClient[]): Promise<() => void> {
+  await prepareLargeResult(client);
+  const batches = faulty.map((raw) =>
+    raw.identity.batch(Array.from({ length: savedCount }, () => raw.command(Buffer.from("ObserveAccounts")))),
+  );
+  const sendAll = (): void => {
+    for (const [at, batch] of batches.entries()) faulty[at]?.sendToAll(batch);
+  };
+  sendAll();
+  const answers = (): number => faulty.reduce((sum, raw) => sum + raw.answers(), 0);
+  await eventually(
+    "the first answers",
+    async () => {
+      const before = answers();
+      await sleep(1000);
+      return (before > 0 && answers() === before) || undefined;
+    },
+    180_000,
+  );
+  let ticks = 0;
+  return () => ticks++ % askEvery === 0 && sendAll();
+}
+
 /** Some 2.5 MB a second, signed with the keys of another cluster. */
 async function sendForeignAppends({ cluster, leader }: Stage): Promise<() => void> {
   const config = readNodeConfig(cluster.layout.nodes[leader]?.config ?? "", {}, {});
@@ -80,6 +110,8 @@ export const faults: readonly Fault[] = [
   { name: "large-repeats", begin: repeatLargeResult },
   { name: "wrong-signatures", begin: async ({ raw }) => wrongSignatures(raw) },
   { name: "four-clients", begin: wasteTogether },
+  { name: "saved-results", begin: ({ client, raw }) => askForSavedResults(client, [raw]) },
+  { name: "saved-results-of-four", begin: ({ client, raw, others }) => askForSavedResults(client, [raw, ...others]) },
   { name: "second-burst", hasSecondBurst: true, begin: wasteTogether },
   { name: "foreign-appends", begin: sendForeignAppends },
   { name: "filler-first", faulty: "leader", filler: smallCommand },

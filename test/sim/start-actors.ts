@@ -152,11 +152,13 @@ function startApplier(life: Life, snapshot: Snapshot | undefined): Pick<Actors, 
       ...checkpointIo(node.disk),
       spill,
       now: () => life.appliedMs,
-      later: (ms) =>
+      later: (ms) => {
+        const dueMs = life.appliedMs + ms;
         later(life, "answers", ms, () => {
-          life.appliedMs += ms;
+          life.appliedMs = Math.max(life.appliedMs, dueMs);
           deliver(life, "applier", { kind: "later" });
-        }),
+        });
+      },
     },
   );
   return { applier: state, machine };
