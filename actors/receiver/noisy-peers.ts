@@ -8,8 +8,8 @@ import { ofOnePeerMin, wasteMax } from "./accounts.ts";
 import type { Peer, Peers } from "./peers.ts";
 
 /**
- * After this time without a certificate, this node may need every peer's messages. It outlasts the longest election timeout, since the
- * first burst of noise itself delays a round.
+ * After this time without a certificate, this node may need every peer's messages. It outlasts the default election timeouts, since the
+ * first burst of noise itself delays a round. It ignores `timeoutScale`: in a slower cluster, noisy peers are only read sooner.
  */
 export const needsAllMs = 3000;
 

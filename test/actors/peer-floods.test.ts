@@ -1,6 +1,6 @@
 /** The cost of one peer's valid but useless messages: signatures checked, mail passed on, and connections not read. */
 import test from "ava";
-import { balanceMax, deliveryCost } from "../../actors/receiver/accounts.ts";
+import { balanceMax, costs, deliveryCost, wasteMax } from "../../actors/receiver/accounts.ts";
 import { needsAllMs } from "../../actors/receiver/noisy-peers.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { Body, LogIndex, NodeId, Term } from "../../wire/types.ts";
@@ -101,6 +101,28 @@ test("a follower that floods votes is paused at once, unless it leads, is needed
   pass(noisy, 200);
   t.true(isServed(), "it gets entries again after four quiet seconds");
   t.deepEqual([flood([1]).holds, flood([3], false).holds], [[], []]);
+});
+
+test("a follower that votes for 500 certificates a second is never paused", (t) => {
+  const bench = receiverBench();
+  bench.mail({ kind: "term", term: 1, leader: 1 });
+  for (let index = 1; index <= 1500; index++) {
+    bench.frame("peer", voteAt(index));
+    bench.answerAll();
+    bench.mail({ kind: "certified", of: "commit", term: 1, index });
+    if (index % 10 === 0) pass(bench, 1);
+  }
+  t.deepEqual(bench.holds, []);
+});
+
+test("messages that are dropped without a check make a follower noisy too", (t) => {
+  const bench = receiverBench();
+  bench.mail({ kind: "term", term: 1, leader: 1 });
+  bench.mail({ kind: "certified", of: "commit", term: 1, index: 1 });
+  const vote = voteAt(100);
+  for (let sent = 0; sent <= wasteMax / costs.frame; sent++) bench.frame("peer", vote);
+  t.deepEqual(bench.holds, ["103 held"]);
+  t.true(peerOf(bench, liarsConnection).account.left > 0);
 });
 
 test("an idle leader's heartbeats use up none of its share", (t) => {

@@ -16,7 +16,7 @@ import {
 import { withWrongSignature } from "../../bench/faults/client-faults.ts";
 import fc from "../properties.ts";
 import { cases } from "../search-size.ts";
-import { commandOf, frameOf } from "../wire/cluster.ts";
+import { commandOf, digest, frameOf, inForce } from "../wire/cluster.ts";
 import { receiverBench } from "./receiver-bench.ts";
 
 test("clients that waste all they can stay within one bound in every window, at any rate of commits", (t) => {
@@ -95,4 +95,61 @@ test("copies in a batch are waste before any of them is committed, but another o
     return isInDebt(accountOf(bench.state.accounts, clientAccountId(7, false)));
   };
   t.deepEqual([(at) => 1 + (at % 2), (at) => 200 - at].map(isStopped), [true, false]);
+});
+
+const wasteOf = ({ state }, client) => accountOf(state.accounts, clientAccountId(client, false)).wasted;
+
+function chargeByApplier(bench, client, waste) {
+  bench.mail({ kind: "charge", charges: [[clientAccountId(client, false), 0, waste]] });
+}
+
+/** The configuration in which client 7 has another key. */
+function withNewKey() {
+  const { configuration } = inForce;
+  const publicKey = configuration.validators[0].publicKey;
+  const clients = configuration.clients.map((client) => (client.id === 7 ? { ...client, publicKey } : client));
+  return {
+    kind: "configured",
+    configuration: { ...configuration, index: 5, clients },
+    origin: { term: 2, index: 5, hash: digest(5) },
+  };
+}
+
+test("waste that the applier reports stops its client", (t) => {
+  const bench = receiverBench();
+  chargeByApplier(bench, 7, wasteMax + 1);
+  bench.frame("client", commandOf(7, 1, Uint8Array.of(1)));
+  bench.answerAll();
+  t.deepEqual([bench.holds, bench.posts], [["1 held"], []]);
+});
+
+test("a replaced key starts without waste", (t) => {
+  const bench = receiverBench();
+  for (const client of [7, 8]) chargeByApplier(bench, client, wasteMax);
+  bench.mail(withNewKey());
+  t.deepEqual([wasteOf(bench, 7), wasteOf(bench, 8)], [0, wasteMax]);
+});
+
+test("a command that a change of the configuration overtakes is no waste", (t) => {
+  const bench = receiverBench();
+  bench.frame("client", commandOf(7, 1, Uint8Array.of(1)));
+  bench.mail(withNewKey());
+  bench.answerAll();
+  t.deepEqual([bench.state.rejects, wasteOf(bench, 7)], [{ "command for another configuration": 1 }, 0]);
+});
+
+test("clients with some waste share one turn in a batch, and are not read while a message of theirs waits", (t) => {
+  const bench = receiverBench();
+  for (const client of [7, 8]) {
+    chargeByApplier(bench, client, wasteOfOneMin + 1);
+    const commands = Array.from({ length: 600 }, (_, at) => commandOf(client, at + 1, Uint8Array.of(1)));
+    const frame = frameOf({ $case: "commandBatch", value: { client, commands } });
+    bench.mail({ kind: "frame", entrance: "client", connection: client, frame, more: true });
+  }
+  bench.mail({ kind: "drained" });
+  t.deepEqual(bench.holds, ["7 held", "8 held"]);
+  bench.answerAll();
+  const sizes = bench.posts.map(({ mail }) => mail.entries.count);
+  t.true(Math.max(...sizes) <= 256, `${sizes}`);
+  t.deepEqual(bench.holds.slice(2), ["7 released", "8 released"]);
 });
