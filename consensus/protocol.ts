@@ -34,8 +34,8 @@ export type SyncHeader = Omit<SyncResponse, "entries">;
  * have a quorum of distinct validators. Terms that must be equal in different parts of a message are.
  */
 export type Event =
-  /** The node's clock has ticked. */
-  | ({ readonly kind: "tick" } & TickDelay)
+  /** The node's clock has ticked, `lag` ticks late: the thread was busy, stopped or waiting for a processor. */
+  | { readonly kind: "tick"; readonly lag?: number }
   /** Commands that clients sent, or that other nodes relayed. */
   | { readonly kind: "commands"; readonly entries: Entries }
   /** `frame` is the leader's signed envelope, kept as possible evidence. */
@@ -148,12 +148,4 @@ export type Learned = {
   readonly segments: readonly Segment[];
   readonly certificate: Certificate;
   readonly isFar?: boolean;
-};
-
-/** How late a tick comes, in ticks. */
-export type TickDelay = {
-  /** The whole delay. Usually the thread was busy, or waited for a processor. */
-  readonly lag?: number;
-  /** The part in which the thread stood still. */
-  readonly missed?: number;
 };

@@ -78,7 +78,7 @@ export type Suspicion = {
   readonly lags: { readonly tick: number; readonly lag: number }[];
   /** Entries up to this index are overdue until they are applied. */
   overdueIndex: LogIndex;
-  /** About the number of entries that were committed in the last election timeout. */
+  /** About the number of entries that were committed in the last election timeout; expensive ones count several times. */
   recentEntries: number;
   /** The late commands that were last shown to all validators, and from when on others may be. */
   shown: string;

@@ -38,10 +38,10 @@ import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
 import { timeRound } from "./pacing/round-time.ts";
-import type { Effect, Event, TickDelay } from "./protocol.ts";
+import type { Effect, Event } from "./protocol.ts";
 import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { watchLeader } from "./suspicion.ts";
+import { countWork, watchLeader } from "./suspicion.ts";
 import {
   forgetOldTimeouts,
   isLeaderGone,
@@ -77,7 +77,7 @@ function react(state: State, event: Event): Effect[] {
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
-      return onTick(state, event);
+      return onTick(state, event.lag ?? 0);
     case "commands":
       return onCommands(state, event.entries);
     case "appendEntries":
@@ -116,11 +116,12 @@ function react(state: State, event: Event): Effect[] {
     case "committed":
       return [...onCommitted(state, event.certificate), ...relayNext(state)];
     case "applied":
+      countWork(state, event.spent);
       return [...removeApplied(state.backlog, state.pool, event.index, event.spent), ...propose(state)];
   }
 }
 
-function onTick(state: State, delay: TickDelay): Effect[] {
+function onTick(state: State, lag: number): Effect[] {
   state.tick++;
   fadeCarried(state);
   timeRound(state);
@@ -144,7 +145,7 @@ function onTick(state: State, delay: TickDelay): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   if (state.tick >= state.deadlineTick || isLeaderGone(state)) effects.push(...onTimerFired(state));
-  return [...effects, ...watchLeader(state, delay), ...joinOthers(state)];
+  return [...effects, ...watchLeader(state, lag), ...joinOthers(state)];
 }
 
 function onCommands(state: State, entries: Entries): Effect[] {

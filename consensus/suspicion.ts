@@ -5,10 +5,10 @@
  * Source: docs/internals/elections.md, Slow leaders.
  */
 import { gather, type Row } from "../wire/entries.ts";
-import type { LogIndex } from "../wire/types.ts";
+import type { ClientId, LogIndex } from "../wire/types.ts";
 import { appliedIndexOf, applierIsBehind } from "./pacing/backlog.ts";
 import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "./pacing/command-pool.ts";
-import type { Effect, TickDelay } from "./protocol.ts";
+import type { Effect } from "./protocol.ts";
 import { commitIndexOf, type State, type Suspicion } from "./state.ts";
 import { lastIndex, slice } from "./tail.ts";
 import { giveUpTerm, termOthersWant } from "./timeouts.ts";
@@ -21,6 +21,7 @@ const allowanceTimeouts = 2.5;
 const forgivenPart = 1 / 8;
 /** A cluster is busy if it commits so many entries in an election timeout. Lateness then counts only in part: a new leader would not help. */
 const busyEntriesMin = 200;
+const busyEntryMicros = 1000;
 const busyPart = 1 / 12;
 /** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
 const overdueTimeouts = 4;
@@ -31,13 +32,18 @@ const lagPart = 1 / 20;
 /** A node that knows no leader after this part of the shortest election timeout assumes that one hides from it. */
 const hiddenPart = 1 / 2;
 
-/** Judges the leader for one tick, and for its delay: the leader's commands may be what keeps this node busy. */
-export function watchLeader(state: State, delay: TickDelay): Effect[] {
+/** Judges the leader for one tick, and for its lag: the leader's commands may be what keeps this node busy. */
+export function watchLeader(state: State, lag: number): Effect[] {
   const { role, config, term, tick, enteredTick, origin } = state;
   if (role.kind === "leader") return [];
-  if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, delay);
+  if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, lag);
   if (term === origin.term || tick - enteredTick < hiddenPart * config.electionTimeoutTicksMin) return [];
-  return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, delay)];
+  return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, lag)];
+}
+
+/** A thread that also applies commands gets its ticks between them, so `applierIsBehind` alone misses most of their work. */
+export function countWork({ role }: State, spent: readonly (readonly [ClientId, number])[]): void {
+  if (role.kind !== "leader") for (const [, micros] of spent) role.suspicion.recentEntries += micros / busyEntryMicros;
 }
 
 /** Without a leader to relay them to, a witness shows a client's commands to all validators at once. */
@@ -47,13 +53,11 @@ function showUnrelayed(state: State, suspicion: Suspicion): Effect[] {
   return showLate(state, suspicion, runOf(state, oldest));
 }
 
-function judge(state: State, suspicion: Suspicion, delay: TickDelay): Effect[] {
-  const { config, term } = state;
+function judge(state: State, suspicion: Suspicion, wholeLag: number): Effect[] {
+  const { config, term, tick: now } = state;
   const timeout = config.electionTimeoutTicksMin;
   // One long pause of this node must not use up the allowance.
-  const missed = Math.min(delay.missed ?? 0, timeout / 2);
-  const lag = Math.min(delay.lag ?? missed, timeout / 2);
-  const now = state.tick + missed;
+  const lag = Math.min(wholeLag, timeout / 2);
   const lateBefore = now - latePart * timeout;
   const overdueBefore = now - overdueTimeouts * timeout;
   const appliedIndex = appliedIndexOf(state.backlog, commitIndexOf(state));
@@ -65,7 +69,7 @@ function judge(state: State, suspicion: Suspicion, delay: TickDelay): Effect[] {
   const waitedTimeouts = suspicion.lags.reduce((ticks, late) => ticks + late.lag, state.tick - since) / timeout;
   // A leader may serve one follower well, so that the others lack its request. Of f+1 that ask, one is honest.
   const othersWait = state.faulty > 0 && termOthersWant(state) > term;
-  const passed = 1 + Math.max(missed, Math.min(lag, timeout * countedLagMax(waitedTimeouts, othersWait)));
+  const passed = 1 + Math.min(lag, timeout * countedLagMax(waitedTimeouts, othersWait));
   suspicion.recentEntries *= 1 - passed / timeout;
   if (since >= lateBefore && waitedTimeouts < longWaitPart && !othersWait) {
     suspicion.lateTicks = Math.max(0, suspicion.lateTicks - (1 + lag) * forgivenPart);

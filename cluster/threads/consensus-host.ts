@@ -59,8 +59,8 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       clock = startClock({
         tickMs: setup.tickMs,
         idleTicks: () => (state !== undefined && catchUp?.isResting() ? quietTicks(state) : 0),
-        onTicks: (count, delay) => {
-          for (let left = count; left > 0; left--) shell.deliver({ kind: "tick", ...delay });
+        onTicks: (count, lag) => {
+          for (let left = count; left > 0; left--) shell.deliver({ kind: "tick", lag });
           if (state !== undefined) catchUp?.tick(state.core, state.reachedBy);
         },
       });

@@ -1,29 +1,23 @@
 /** The clock of consensus. It sleeps through ticks that would have no effect, and delivers them when it wakes. */
-import type { TickDelay } from "../../consensus/protocol.ts";
-import { createStandstill } from "./standstill.ts";
 
 type Parts = {
   readonly tickMs: number;
   /** The number of coming ticks without an effect. */
   readonly idleTicks: () => number;
-  /** Gets one tick, or all that the clock has slept through. */
-  readonly onTicks: (count: number, delay: TickDelay) => void;
+  /** Gets one tick and its lag, or all ticks that the clock has slept through. */
+  readonly onTicks: (count: number, lag: number) => void;
 };
 
 export type TickClock = Parts & {
-  readonly missed: (hasSlept: boolean) => number;
   timer: NodeJS.Timeout | undefined;
   /** The time of the last tick that was delivered, and how many further ones the timer skips. */
   tickedAt: number;
   skippedTicks: number;
-  /** Since the timer last fired. */
-  hasSlept: boolean;
   isAsleep: boolean;
 };
 
 export function startClock(parts: Parts): TickClock {
-  const times = { tickedAt: performance.now(), skippedTicks: 0, hasSlept: false, isAsleep: false };
-  const clock = { ...parts, ...times, missed: createStandstill(parts.tickMs), timer: undefined };
+  const clock = { ...parts, tickedAt: performance.now(), skippedTicks: 0, isAsleep: false, timer: undefined };
   setTimer(clock);
   return clock;
 }
@@ -45,10 +39,9 @@ export function whileAwake<T>(clock: TickClock | undefined, handle: () => T): T 
 
 function wake(clock: TickClock, ticks: number): void {
   clock.isAsleep = false;
-  clock.hasSlept ||= ticks > 0;
   // Time beyond the planned sleep is lost: no command has waited in it.
   clock.tickedAt = Math.max(clock.tickedAt + ticks * clock.tickMs, performance.now() - clock.tickMs);
-  if (ticks > 0) clock.onTicks(ticks, {});
+  if (ticks > 0) clock.onTicks(ticks, 0);
 }
 
 function tick(clock: TickClock): void {
@@ -56,8 +49,7 @@ function tick(clock: TickClock): void {
   const now = performance.now();
   const lag = Math.max(0, (now - clock.tickedAt) / clock.tickMs - 1);
   clock.tickedAt = now;
-  clock.onTicks(1, { lag, missed: clock.missed(clock.hasSlept) });
-  clock.hasSlept = false;
+  clock.onTicks(1, lag);
   setTimer(clock);
 }
 

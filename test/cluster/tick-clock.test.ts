@@ -36,7 +36,7 @@ for (const [name, hinder] of Object.entries(hindrances)) {
   test.serial(`the tick of a ${name} thread reports its lag`, async (t) => {
     const { promise, resolve } = Promise.withResolvers();
     const began = performance.now();
-    const clock = startClock({ tickMs: 2, idleTicks: () => 0, onTicks: (count, { lag }) => resolve({ count, lag }) });
+    const clock = startClock({ tickMs: 2, idleTicks: () => 0, onTicks: (count, lag) => resolve({ count, lag }) });
     t.teardown(() => stopClock(clock));
     hinder(31);
     const { count, lag } = await promise;

@@ -124,8 +124,8 @@ test("a follower that is served well joins f+1 others only if they keep asking",
 test("the time in which the leader's commands stop this node's clock counts", (t) => {
   const state = follower();
   step(state, append(state, 1, 1, [1]));
-  const verdicts = Array.from({ length: 5 }, () => asks(step(state, { kind: "tick", missed: 49 })));
-  t.deepEqual(verdicts, [false, false, false, false, true]);
+  const verdicts = Array.from({ length: 13 }, () => asks(step(state, { kind: "tick", lag: 49 })));
+  t.is(verdicts.indexOf(true), 12, "after 6.5 s: in part at first, and in full once the command is overdue");
 });
 
 test("a busy leader that leaves a command out is given up after the same time, however late the ticks come", (t) => {
@@ -157,10 +157,38 @@ test("the lag of ticks counts only for commands that wait for half an election t
   t.deepEqual([4, 6].map(asksIfEachWaits), [false, true]);
 });
 
+test("time without a late command is forgiven, also if it passes as lag", (t) => {
+  const lateTicksAfter = (count, lag) => {
+    const state = follower();
+    step(state, append(state, 1, 1, [1]));
+    ticks(state, 60);
+    commit(state);
+    for (let left = count; left > 0; left--) step(state, { kind: "tick", lag });
+    return state.role.suspicion.lateTicks;
+  };
+  t.deepEqual([lateTicksAfter(0, 0), lateTicksAfter(80, 0), lateTicksAfter(8, 9)], [50, 40, 40]);
+});
+
+test("a leader stays while few but expensive commands wait a second, though ticks come only between them", (t) => {
+  const asksAfterWork = (micros) => {
+    const state = follower();
+    const effects = [];
+    for (let round = 1; round <= 300; round++) {
+      step(state, { kind: "commands", entries: commands([round]) });
+      if (round > 15) step(state, append(state, 1, 1, [round - 15]));
+      commit(state);
+      step(state, { kind: "applied", index: state.tail.base, spent: [[7, micros]] });
+      effects.push(...step(state, { kind: "tick", lag: 5 }));
+    }
+    return asks(effects);
+  };
+  t.deepEqual([50, 50_000].map(asksAfterWork), [true, false]);
+});
+
 test("one long pause of a follower does not make it give up the leader", (t) => {
   const state = follower();
   step(state, append(state, 1, 1, [1]));
-  t.false(asks([...step(state, { kind: "tick", lag: 100_000, missed: 100_000 }), ...ticks(state, 50)]));
+  t.false(asks([...step(state, { kind: "tick", lag: 100_000 }), ...ticks(state, 50)]));
 });
 
 test("a term that ends by silence, a closed connection or a lie is no hand-over", (t) => {

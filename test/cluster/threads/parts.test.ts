@@ -8,7 +8,6 @@ import type { NodeSetup } from "../../../cluster/threads/boot.ts";
 import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit-times.ts";
 import { type Crew, startCrew } from "../../../cluster/threads/crew.ts";
 import { clearQueue, createQueueTimes, watchQueue } from "../../../cluster/threads/queue-times.ts";
-import { createStandstill } from "../../../cluster/threads/standstill.ts";
 import { readNodeConfig } from "../../../config/node-config.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
@@ -68,27 +67,6 @@ test("a duration counts in the first class that holds it, and none is lost", (t)
     ],
   );
   t.is(Number(sum.toFixed(6)), 9.0126);
-});
-
-/** Of a clock that ticks every 10 ms. */
-function missedAfter(elapsedMs: number, activeMs: number | undefined): number {
-  let now = 500;
-  let active: number | undefined = 70;
-  const missed = createStandstill(10, { now: () => now, activeMs: () => active });
-  now += 10;
-  missed();
-  now += elapsedMs;
-  active = activeMs === undefined ? undefined : 70 + activeMs;
-  return missed();
-}
-
-test("ticks are missed while a thread is stopped, not while it is busy or waits for a processor", (t) => {
-  t.is(missedAfter(10, 0), 0);
-  t.is(missedAfter(29, 0), 0);
-  t.is(missedAfter(170, 0), 16);
-  t.is(missedAfter(170, 20), 14);
-  t.is(missedAfter(170, 170), 0);
-  t.is(missedAfter(170, undefined), 0);
 });
 
 async function setupIn(dir: string): Promise<NodeSetup> {
