@@ -31,6 +31,7 @@ import {
 import type { FaultyCalls } from "./faulty-thread.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
 import { timeText } from "./story-words.ts";
+import { withCause } from "./with-cause.ts";
 
 const unscaledSettleMsMax = 60_000;
 
@@ -97,7 +98,7 @@ export async function startFaultyCluster(
     const balanceBefore = use.workload.name === "demo" ? await balanceAt(after) : undefined;
     const audit: FaultRun["audit"] = async (answered, { culprit, lines, checkLog }) => {
       session.say("Auditing the honest nodes' logs and states.");
-      const honest = await untilAgreed(cluster, culprit);
+      const honest = await withCause(untilAgreed(cluster, culprit), cluster.signal);
       // Before the audit stops a node.
       const growth =
         balanceBefore === undefined ? undefined : (await balanceAt(at(honest, 0).appliedIndex)) - balanceBefore;
@@ -141,10 +142,10 @@ async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Prom
         const share = otherProgramsSince((await cluster.cpuMs()) - nodesBeforeMs);
         record.otherPrograms = Math.max(record.otherPrograms ?? 0, share);
       }
-      const report = await end();
+      const report = await withCause(end(), cluster.signal);
       const figures = figuresOf(report);
       if (kind.program) figures.push([programMetric, "% of a core", 100 * programShare]);
-      const lines = [...report.lines, await leaderLine(scene, report)];
+      const lines = [...report.lines, await withCause(leaderLine(scene, report), cluster.signal)];
       return { ...report, lines, figures, culprit: kind.culprit && scene[kind.culprit].id };
     },
   };

@@ -10,6 +10,7 @@ import { createLiar, framesInstead, type Liar, type Lie } from "../../bench/faul
 import { untilCaughtUp } from "../../bench/faults/process-faults.ts";
 import { shareMetrics } from "../../bench/faults/share-report.ts";
 import type { ValidatorKeys } from "../../bench/faults/validator-keys.ts";
+import { withCause } from "../../bench/faults/with-cause.ts";
 import { faultsBenchmark } from "../../bench/flood.ts";
 import { at } from "../../bench/harness/workloads.ts";
 import { jointPicture } from "../../bench/plot.ts";
@@ -223,4 +224,12 @@ test("a distant follower counts as caught up, although it stays behind by its di
     sampleStatus({ pid: 7, appliedIndex: performance.now() - (name === "far" ? ms : 0) });
   await t.notThrowsAsync(untilCaughtUp(scene, behindBy(550), new AbortController().signal));
   await t.throwsAsync(untilCaughtUp(scene, behindBy(600_000), AbortSignal.timeout(800)), { name: "AbortError" });
+});
+
+test("a node that no longer answers is reported with its own reason, which comes later", async (t) => {
+  const ended = new AbortController();
+  const failing = (message: string) => withCause(Promise.reject(new Error(message)), ended.signal);
+  await t.throwsAsync(failing("a wrong balance"), { message: "a wrong balance" });
+  setTimeout(() => ended.abort(new Error("node2 ended by itself")), 50);
+  await t.throwsAsync(failing("node2/data/control.sock: no node runs there"), { message: "node2 ended by itself" });
 });
