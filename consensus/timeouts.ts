@@ -5,6 +5,7 @@
 import { endorsementsOf } from "../wire/certificate.ts";
 import type { NodeId, Signature, Term, Timeout, TimeoutCertificate } from "../wire/types.ts";
 import { enterTerm } from "./election.ts";
+import { patiencePartMin } from "./pacing/round-time.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import { leaderOf, type State } from "./state.ts";
 import { beginBackoff, drawTimeout, isRecent, leaderGivesUp, seesProgress } from "./timers.ts";
@@ -68,8 +69,7 @@ export function onTimerFired(state: State): Effect[] {
   const isNews = state.backoff === 0 || asked > state.askedTerm;
   if (state.backoff === 0) beginBackoff(state);
   else state.backoff++;
-  state.deadlineTick =
-    state.tick + (isJustConfigured(state) ? Math.ceil(state.config.heartbeatTicks / 2) : drawTimeout(state));
+  state.deadlineTick = state.tick + (isJustConfigured(state) ? firstRepeatTicks(state) : drawTimeout(state));
   return [...(isNews ? [{ kind: "note", level: "info", text } as const] : []), ...giveUpTerm(state)];
 }
 
@@ -79,6 +79,11 @@ export function onTimerFired(state: State): Effect[] {
  */
 function isJustConfigured({ term, origin }: State): boolean {
   return origin.index > 0 && term === origin.term;
+}
+
+/** Every validator checks each repeat, so where rounds are slow, the repeats follow the election timeout. */
+function firstRepeatTicks({ config }: State): number {
+  return Math.ceil(Math.max(config.heartbeatTicks / 2, config.electionTimeoutTicksMin * patiencePartMin));
 }
 
 export function onTimeout(state: State, value: Timeout, signature: Signature): Effect[] {

@@ -18,7 +18,7 @@ export type Rounds = {
 };
 
 /** Parts of the shortest election timeout: the least and the most that a node waits before it repeats its votes. */
-const patiencePartMin = 1 / 20;
+export const patiencePartMin: number = 1 / 20;
 const patiencePartMax = 2 / 3;
 
 export function createRounds(): Rounds {
