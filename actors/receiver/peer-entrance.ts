@@ -135,8 +135,8 @@ export function regulatePeer(entrance: PeerEntrance, peer: Peer): void {
 
 /** A node dials again if its connection seems dead. Without this, the old connection would stay open for long. */
 function closeOldest({ io, peers }: PeerEntrance, peer: Peer): void {
-  const [oldest] = peer.connections;
-  if (!peer.greeted || oldest === undefined || peer.connections.size <= greetedMax) return;
+  if (!peer.greeted || peer.connections.size <= greetedMax) return;
+  const [oldest = 0] = peer.connections;
   leave(peers, oldest);
   io.close(oldest, "newer connections of the same node");
 }

@@ -11,6 +11,7 @@ import type { PeerArrival } from "./peer-lane.ts";
 export type Repeats = {
   /** The first 48 bits of the signature of each frame in this interval: a peer that makes two of them equal loses its own frame. */
   readonly recent: Set<number>;
+  /** By kind of message; a full ration has no entry. */
   readonly rations: Map<string, Ration>;
 };
 
@@ -55,13 +56,15 @@ export function hasRation({ rations }: Repeats, arrival: PeerArrival): boolean {
 
 /** One or more intervals have passed: returns the messages that waited for that. */
 export function startInterval({ recent, rations }: Repeats, passedMs: number): readonly PeerArrival[] {
-  recent.clear();
+  // This runs for each peer, and clearing allocates a new table even for an empty set.
+  if (recent.size > 0) recent.clear();
   const due: PeerArrival[] = [];
-  for (const ration of rations.values()) {
+  for (const [kind, ration] of rations) {
     const gained = Math.max(1, Math.floor(passedMs / intervalMs)) - (ration.newest === undefined ? 0 : 1);
     ration.left = Math.min(inRowMax, ration.left + gained);
     if (ration.newest !== undefined) due.push(ration.newest);
     ration.newest = undefined;
+    if (ration.left === inRowMax) rations.delete(kind);
   }
   return due;
 }
