@@ -8,7 +8,7 @@ import { describe, type Io, receive, type State, start } from "../../actors/rece
 import { runShell } from "../../actors/runtime/shell.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
-import { startVerifierPool, verifierOn } from "../../pools/piscina-verifier.ts";
+import { startVerifierPool, type VerifierPool, verifierOn } from "../../pools/piscina-verifier.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type BatchVerdict, checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
@@ -129,6 +129,8 @@ export function host({ setup, ports, notes, shared }: Boot): ReceiverControl {
     },
   };
   const shell = runShell<"receiver">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  // Its threads load while the store opens, since peers dial in vain until this node listens. `listen` reports a failure.
+  poolOf(own).catch(() => undefined);
   return {
     listen: (inForce, commitIndex) => startListening(own, inForce, commitIndex),
     status: async () => {
@@ -233,7 +235,7 @@ async function startListening(
   commitIndex: LogIndex,
 ): ReturnType<ReceiverControl["listen"]> {
   const { setup, shared, connections } = own;
-  const { self, cluster, commandsWaitingMax, engine, verifierThreads: threads } = setup;
+  const { self, cluster, commandsWaitingMax, engine } = setup;
   const members = membersOf(sha256, checksFor(cluster), inForce);
   const findsHints = setup.engine === "simd";
   const limits = {
@@ -248,14 +250,18 @@ async function startListening(
   for (const mail of own.early.splice(0)) for (const post of receive(state, mail)) own.send(post);
   try {
     own.engine = await sharedPart(shared.engines, engine, loadEngine);
-    const startPool = () => startVerifierPool({ engine, threads, name: `${shared.owner}/verify` });
-    own.verifier = verifierOn(await sharedPart(shared.verifiers, `${engine} ${threads}`, startPool));
+    own.verifier = verifierOn(await poolOf(own));
     const peers = await openListener(connections, "peer", setup.listenPeers);
     own.listeners = [peers];
     return { ok: true, value: { peers: formatAddress(peers.address), clients: await listenForClients(own) } };
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
+}
+
+function poolOf({ setup: { engine, verifierThreads: threads }, shared }: HostState): Promise<VerifierPool> {
+  const startPool = () => startVerifierPool({ engine, threads, name: `${shared.owner}/verify` });
+  return sharedPart(shared.verifiers, `${engine} ${threads}`, startPool);
 }
 
 /** Resolves to the address. */
