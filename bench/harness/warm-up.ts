@@ -22,6 +22,8 @@ const inFlightAcrossRegions = 4096;
 const roundSeconds = 2;
 /** A single round varies too much with garbage collections. */
 const windowRounds = 3;
+/** Enough for batches that go to the verifier pool. */
+const roundCommandsMin = 1024;
 const fallMax = 0.05;
 export const warmUpSecondsMin: number = 2 * windowRounds * roundSeconds;
 
@@ -66,10 +68,12 @@ export async function warmUp(
   }
   const bar = session.bar("commands of the warm-up", needed);
   const costs: number[] = [];
+  // A client's commands in flight alone would be several times what a process of many nodes needs, in each round.
+  const count = processNodes > 1 ? Math.max(roundCommandsMin, Math.ceil(needed / 4)) : undefined;
   while (!isWarm(commands, costs, needed) && seconds() < warmUpSecondsMax) {
     const isHeavier = commands < needed && floods.some((flood) => isLight(flood, inFlight));
     const roundStart = seconds();
-    const cost = await sendRound(isHeavier ? heavy : floods, { seconds: roundSeconds / floods.length });
+    const cost = await sendRound(isHeavier ? heavy : floods, { seconds: roundSeconds / floods.length, count });
     // A slow cluster needs many seconds for the commands in flight, so such a round counts as several.
     const rounds = Math.min(windowRounds, Math.max(1, Math.floor((seconds() - roundStart) / roundSeconds)));
     if (!isHeavier) costs.push(...Array<number>(rounds).fill(cost));
