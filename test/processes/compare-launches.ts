@@ -61,10 +61,16 @@ async function measure(processes: string): Promise<Record<string, number>> {
   const flags = processes === "each" ? [] : ["--processes", processes];
   const startedAt = performance.now();
   const launcher = spawn(process.execPath, [junoEntry(values.checkout), "up", "--dir", dir, ...flags], {
-    stdio: "ignore",
+    stdio: ["ignore", "ignore", "pipe"],
     env: { ...process.env, ...slowSyncs() },
   });
-  cleaning.defer(() => endChild(launcher));
+  let messages = "";
+  launcher.stderr.on("data", (data) => (messages += data));
+  const onEarlyEnd = (): never => {
+    throw new Error(`juno up has ended:\n${messages}`);
+  };
+  launcher.once("close", onEarlyEnd);
+  cleaning.defer(() => endChild(launcher.off("close", onEarlyEnd)));
   const senders = await connectSenders(layout, 1, {});
   cleaning.defer(async () => void (await senders[0]?.client.close()));
   const driver = await startDriver(senders, demoOf(1), session);

@@ -87,6 +87,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "fuzz/targets",
       "ledger/faults/{disk-faults,power-cuts}",
       "pools/{simd,wasm-build}",
+      "processes/neighbours",
       "transport/{nngcat,tls}",
     ],
     together: [

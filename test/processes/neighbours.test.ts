@@ -1,0 +1,143 @@
+/** Nodes of one process decide by themselves, start again by themselves, and fail together. */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { openLinks } from "../../config/links.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
+import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
+import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { clientsEntries } from "../e2e/clients-entries.ts";
+import { eventually, importing, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
+import { openRawClient } from "../e2e/raw-client.ts";
+import { startShared } from "./shared-process.ts";
+
+const all = [0, 1, 2, 3];
+
+async function newCluster(t: ExecutionContext): Promise<TestCluster> {
+  const cluster = await makeCluster(4, 2, 1);
+  t.teardown(() => cluster.dispose());
+  return cluster;
+}
+
+const occurrences = (text: string, part: string): number => text.split(part).length - 1;
+
+test.serial("each neighbour checks a forged command itself, and refuses it", async (t) => {
+  const cluster = await newCluster(t);
+  startShared(cluster, all);
+  await cluster.leader();
+  const raw = await openRawClient(cluster, 0);
+  await raw.close();
+  const { clusterId } = accepted(readGenesisFile(cluster.layout.genesis));
+  const value = { client: 0 as ClientId, request: 1 as RequestId, payload: Buffer.from("CreateAccount forged") };
+  const forged = encodeEnvelope(encodeSigned(clusterId, 0, { $case: "command", value }), randomBytes(64));
+  const { nodes } = accepted(readClientConfig(cluster.layout.clients[0]?.config ?? "", {}, {}));
+  const refusals = () =>
+    Promise.all(all.map(async (node) => (await cluster.status(node))?.rejects["invalid signature"]));
+  for (const { id, url } of nodes) {
+    const ignore = (): void => undefined;
+    const links = openLinks({
+      urls: new Map([[id as NodeId, url]]),
+      hello: raw.identity.hello,
+      onOpen: ignore,
+      onClose: ignore,
+      onFrame: ignore,
+    });
+    await eventually("a connection", async () => links.send(id as NodeId, forged) || undefined);
+    await eventually("the refusal", async () => (await refusals())[id]);
+    await links.close(0);
+    t.deepEqual(
+      await refusals(),
+      all.map((node) => (node <= id ? 1 : undefined)),
+    );
+  }
+  t.deepEqual(await clientsEntries(cluster), []);
+});
+
+test.serial(
+  "a node fetches a snapshot and another gets new keys while their neighbours go on, and nothing leaks",
+  async (t) => {
+    const cluster = await newCluster(t);
+    const { dir } = cluster.layout;
+    const countsFile = join(dir, "counts.json");
+    const pruning = { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "500", JUNO_LOG_KEEP_ENTRIES: "50" };
+    const before = startShared(cluster, [0, 1, 2], pruning);
+    const client = await cluster.client();
+    t.teardown(() => client.close());
+    await client.send("CreateAccount a");
+    const hasPruned = async (node: number) => ((await cluster.status(node))?.logFrom ?? 1) > 100;
+    await eventually("pruned logs", async () => {
+      await Promise.all(client.sendBatch(Array.from({ length: 500 }, () => "AdjustAccount a 1%1")));
+      return (await Promise.all([0, 1, 2].map(hasPruned))).every(Boolean) || undefined;
+    });
+    before.child.kill("SIGTERM");
+    t.is(await before.exited, 0, before.output);
+
+    const counting = { ...importing(new URL("count-objects.cjs", import.meta.url)), COUNTS_FILE: countsFile };
+    const shared = startShared(cluster, all, { ...pruning, ...counting });
+    await eventually(
+      "the snapshot",
+      async () => shared.output.includes("starting again with the state of other nodes") || undefined,
+    );
+    await cluster.agreement();
+    const { pid } = shared.child;
+    const resources = async (): Promise<Record<string, number>> => {
+      // This asks every node, so that each has its reader.
+      await runJunoHere(["member", "list", "--dir", dir]);
+      rmSync(countsFile, { force: true });
+      await eventually("the counts", async () => existsSync(countsFile) || undefined);
+      const ofSystem = (kind: string): number =>
+        process.platform === "linux" ? readdirSync(`/proc/${pid}/${kind}`).length : 0;
+      return { ...JSON.parse(readFileSync(countsFile, "utf8")), files: ofSystem("fd"), threads: ofSystem("task") };
+    };
+    const rotate = async (): Promise<void> => {
+      const restarts = (): number => occurrences(shared.output, "starting again with the node's new key");
+      const earlier = restarts();
+      const { code, stderr } = await runJunoHere(["keys", "rotate", "node1", "--dir", dir]);
+      t.is(code, 0, stderr);
+      await eventually("the restart", async () => restarts() > earlier || undefined);
+      await client.send("AdjustAccount a 1%1");
+      await cluster.agreement();
+    };
+    await rotate();
+    // A link's check, a status or the check of old entries has files open for a moment.
+    const first = await resources();
+    for (const [name, count] of Object.entries(await resources())) first[name] = Math.min(first[name] ?? 0, count);
+    const uptimeOf = async (node: number) => (await eventually("a status", () => cluster.status(node))).uptimeMs;
+    const rounds = 4;
+    const neighbourMs = await uptimeOf(0);
+    const startedAt = performance.now();
+    for (let round = 0; round < rounds; round++) await rotate();
+    const passedMs = performance.now() - startedAt;
+    t.true((await uptimeOf(0)) >= neighbourMs + passedMs - 1, "a neighbour has started again");
+    let last = first;
+    const isLevel = async (): Promise<true | undefined> => {
+      last = await resources();
+      return Object.entries(first).every(([name, count]) => (last[name] ?? 0) < count + rounds) || undefined;
+    };
+    await eventually("fewer new resources than restarts", isLevel).catch(() =>
+      t.deepEqual(last, first),
+    );
+    shared.child.kill("SIGTERM");
+    t.is(await shared.exited, 0, shared.output);
+    t.notRegex(shared.output, /MaxListeners|"level":[56]0/);
+  },
+);
+
+test.serial("a node that cannot start ends its process, and is named", async (t) => {
+  const cluster = await newCluster(t);
+  const { listen } = accepted(readNodeConfig(cluster.layout.nodes[2]?.config ?? "", {}, {}));
+  const blocker = createServer().listen(Number(listen.clients.split(":").at(-1)), "127.0.0.1");
+  t.teardown(() => blocker.close());
+  await once(blocker, "listening");
+  const shared = startShared(cluster, all);
+  t.is(await shared.exited, 1);
+  t.regex(shared.output, /^node2: cannot listen on .* the port is taken/m);
+  for (const { dir } of cluster.layout.nodes) t.false(existsSync(join(dir, "data/node.pid")));
+});
