@@ -4,6 +4,8 @@ import type { ClusterView } from "./cluster-view.ts";
 /** The leader's histogram at one moment. */
 export type Timing = {
   readonly time: number;
+  /** Nodes may share a process, so the leader is known by both. */
+  readonly node: number;
   readonly pid: number | undefined;
   /** Upper bounds in seconds; `counts` has one item more, for longer durations. */
   readonly bounds: readonly number[];
@@ -18,8 +20,9 @@ const windowSeconds = 10;
 /** Adds the leader's histogram, and drops what is older than the window. */
 export function addTiming(timings: readonly Timing[], { leader }: ClusterView, time: number): readonly Timing[] {
   if (leader?.commitTimes === undefined) return [];
-  const timing = { time, pid: leader.pid, ...leader.commitTimes };
-  return [...timings.filter((one) => one.pid === timing.pid && one.time >= time - windowSeconds), timing];
+  const timing = { time, node: leader.id, pid: leader.pid, ...leader.commitTimes };
+  const ofLeader = timings.filter(({ node, pid }) => node === timing.node && pid === timing.pid);
+  return [...ofLeader.filter((one) => one.time >= time - windowSeconds), timing];
 }
 
 /** Undefined if nothing was committed in the window. */

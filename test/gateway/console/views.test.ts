@@ -119,6 +119,16 @@ test("the history has rates by the nodes' clocks, and marks failures and new lea
   t.deepEqual(commitLatency(history.timings), { halfMs: 4, mostMs: 64 });
 });
 
+test("a new leader in the same process has its own latencies", (t) => {
+  const inOneProcess = (view: ClusterAnswer): ClusterAnswer => ({
+    ...view,
+    nodes: view.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, pid: 100 } })),
+  });
+  let history = advance(emptyHistory, viewOf(inOneProcess(answer(1, 1000)), undefined), 0);
+  history = advance(history, viewOf(inOneProcess(answer(2, 2000, true)), history.last), 1);
+  t.is(commitLatency(history.timings), undefined);
+});
+
 test("an organisation's console takes the leader from its own node", (t) => {
   const nodes = answer(1, 1000).nodes.map((node) => ({
     ...node,
