@@ -1,7 +1,11 @@
-/** Runs one node in this process, or several that share its threads. If one of them fails, all stop. */
+/**
+ * Runs one node in this process, or several that share its threads. If one of them fails, all stop.
+ * A node with a wrong configuration, such as a removed member, has not used the threads: the others run without it.
+ */
 import { setMaxListeners } from "node:events";
 import type { NodeConfig } from "../config/node-config.ts";
 import { type NodeProcess, runNodeOn } from "./run-node.ts";
+import { leftOutText, openTextLog } from "./text-log.ts";
 import { createThreadOwner } from "./threads/thread-owner.ts";
 
 /** `configuration` marks a reason that a change of the configuration removes. */
@@ -33,14 +37,15 @@ export function runNodes(configs: readonly NodeConfig[], stop: AbortSignal): Run
   // Each node listens for SIGUSR2, and for the end during its start.
   if (isShared) setMaxListeners(0, process, ending);
   const running: NodeProcess[] = [];
-  let refusal: NodesFailure | undefined;
+  const refusals: NodesFailure[] = [];
   const run = async (config: NodeConfig): Promise<void> => {
     const started = await runNodeOn(threads, config, ending);
     if (started === "stopped") return;
     if (!started.ok) {
       const name = isShared && !started.reason.startsWith(config.node.name) ? `${config.node.name}: ` : "";
-      refusal ??= { reason: `${name}${started.reason}`, configuration: started.configuration };
-      failing.abort();
+      refusals.push({ reason: `${name}${started.reason}`, configuration: started.configuration });
+      if (isShared && started.configuration) openTextLog(config.node.name).fatal(`${leftOutText}: ${started.reason}`);
+      else failing.abort();
       return;
     }
     running.push(started.value);
@@ -52,7 +57,9 @@ export function runNodes(configs: readonly NodeConfig[], stop: AbortSignal): Run
     const late = isAbandoned ? "a node that had to start again did not stop in time" : undefined;
     const reason = running.map((node) => node.failure()).find((text) => text !== undefined) ?? late;
     const stopped = isShared ? "the nodes of this process have stopped" : "the node has stopped";
-    return refusal ?? (reason === undefined ? undefined : { reason: `${stopped}: ${reason}`, configuration: false });
+    const crash = reason === undefined ? undefined : { reason: `${stopped}: ${reason}`, configuration: false };
+    // A process with a wrong configuration is not restarted, so any other failure comes first.
+    return refusals.find(({ configuration }) => !configuration) ?? crash ?? refusals[0];
   };
   return {
     ended: Promise.all(configs.map(run)).then(() => undefined),

@@ -6,6 +6,9 @@ import { because } from "../config/files/because.ts";
 /** How long to wait for the reader of a full pipe before the next attempt. */
 const pipeMs = 10;
 
+/** Begins the last line of a node whose neighbours run without it. The launcher looks for it. */
+export const leftOutText = "this node is down, and the others of its process run without it";
+
 /** The name in a line of JSON that `openTextLog` has written. The line's facts come later, and may name another node. */
 export function nodeOfLine(line: string): string | undefined {
   return /^\{"level":\d+,"time":\d+,"node":"([^"]+)"/.exec(line)?.[1];

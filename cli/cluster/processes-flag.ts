@@ -17,7 +17,7 @@ export const processesFlag: ProcessesFlag = {
     if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= validatorsMax) return Number(text);
     throw new RangeError(`must be auto, or a whole number from 1 to ${validatorsMax}`);
   },
-  brief: "Run the nodes in so many processes; auto takes about one for each processor (one for each node)",
+  brief: "Let the nodes share so many processes; auto takes one for each processor",
   placeholder: "count|auto",
   optional: true,
 };

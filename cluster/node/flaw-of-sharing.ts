@@ -4,7 +4,8 @@ import type { Genesis } from "../../wire/types.ts";
 
 export const applicationsApart =
   "an application may keep state at the top level of its module, which nodes of one process would share";
-export const oneThreadForAll = "nodes of one process run all their actors on one thread, as in the layout single";
+export const oneThreadForAll =
+  "nodes that may share a process run all their actors on one thread, as in the layout single";
 
 /** The reason why it cannot, in one line; undefined if it can. */
 export function flawOfSharing(

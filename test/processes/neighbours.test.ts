@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { up } from "../../cluster/ops/launch/launcher.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { openLinks } from "../../config/links.ts";
@@ -121,9 +122,7 @@ test.serial(
       last = await resources();
       return Object.entries(first).every(([name, count]) => (last[name] ?? 0) < count + rounds) || undefined;
     };
-    await eventually("fewer new resources than restarts", isLevel).catch(() =>
-      t.deepEqual(last, first),
-    );
+    await eventually("fewer new resources than restarts", isLevel).catch(() => t.deepEqual(last, first));
     shared.child.kill("SIGTERM");
     t.is(await shared.exited, 0, shared.output);
     t.notRegex(shared.output, /MaxListeners|"level":[56]0/);
@@ -140,4 +139,35 @@ test.serial("a node that cannot start ends its process, and is named", async (t)
   t.is(await shared.exited, 1);
   t.regex(shared.output, /^node2: cannot listen on .* the port is taken/m);
   for (const { dir } of cluster.layout.nodes) t.false(existsSync(join(dir, "data/node.pid")));
+});
+
+test.serial("a node with a wrong configuration is left out, and its neighbours run", async (t) => {
+  const cluster = await newCluster(t);
+  rmSync(join(cluster.layout.dir, "node1/key.pem"));
+  const stop = new AbortController();
+  t.teardown(() => stop.abort());
+  let shown = "";
+  const output = {
+    write: (text: string) => {
+      shown += text;
+      return true;
+    },
+    on: () => output,
+    removeListener: () => output,
+  } as never;
+  const { nodes } = cluster.layout;
+  const ending = up({
+    nodes,
+    processes: 1,
+    env: { ...process.env, JUNO_THREADS_LAYOUT: "auto" },
+    stop: stop.signal,
+    stdout: output,
+    stderr: output,
+  });
+  // The layout is shown once all nodes that are meant to run have started.
+  const lines = [/3 of 4 nodes answer, leader/, /Layout single/, /"node":"node1","msg":"this node is down.*key\.pem/];
+  await eventually("a leader", async () => lines.every((line) => line.test(shown)) || undefined);
+  stop.abort();
+  t.is((await ending).exitCode, 2);
+  t.regex(shown, /juno +\| the process of node0 to node3: node1: .*key\.pem/);
 });

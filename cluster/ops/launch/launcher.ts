@@ -7,7 +7,7 @@ import { readNodeConfig } from "../../../config/node-config.ts";
 import type { Environment } from "../../../config/settings/layers.ts";
 import { stopScale } from "../../../config/shared-processors.ts";
 import { gatewayDrainMs } from "../../http/limits.ts";
-import { nodeOfLine } from "../../text-log.ts";
+import { leftOutText, nodeOfLine } from "../../text-log.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { waitScale } from "./capacity.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
@@ -78,14 +78,23 @@ export async function up(options: UpOptions): Promise<UpReport> {
     .map(({ value: { node } }, index) => ({ name: "", config: "", ...options.nodes[index], index, node }));
   for (const group of processGroups(nodes, options.processes)) {
     const members = group.map(({ node, ...member }) => ({ ...member, logName: node.name }));
-    const supervisor = superviseProcess(options, view, "start", members);
-    for (const { name, node } of group)
-      watched.push({ name, dataFolder: node.data, supervisor, status: undefined, before: undefined });
+    const { supervisor: shared, leftOut } = superviseProcess(options, view, "start", members);
+    for (const { name, node, index } of group) {
+      const state: Supervisor["state"] = () =>
+        leftOut.has(index) ? { kind: "down", end: leftOutEnd } : shared.state();
+      watched.push({
+        name,
+        dataFolder: node.data,
+        supervisor: { ...shared, state },
+        status: undefined,
+        before: undefined,
+      });
+    }
   }
   if (options.gateway !== undefined)
     gateway = superviseProcess(options, view, "gateway", [
       { name: gatewayName, config: options.gateway, index: watched.length },
-    ]);
+    ]).supervisor;
   await run(options, watched, gateway, view, AbortSignal.any([options.stop, closed.signal]));
   view.close();
   for (const output of [options.stdout, options.stderr]) output.removeListener("error", onError);
@@ -93,6 +102,7 @@ export async function up(options: UpOptions): Promise<UpReport> {
 }
 
 const gatewayName = "gateway";
+const leftOutEnd: End = { code: 2, signal: null, how: "a wrong configuration" };
 
 /** A node or the gateway. */
 type Member = {
@@ -104,12 +114,13 @@ type Member = {
   readonly logName?: string;
 };
 
+/** `leftOut` has the indexes of the members that the running process has not started. */
 function superviseProcess(
   options: UpOptions,
   view: View,
   verb: "start" | "gateway",
   members: readonly Member[],
-): Supervisor {
+): { readonly supervisor: Supervisor; readonly leftOut: ReadonlySet<number> } {
   // In a checkout the gateway removes the types from its page's modules, which Node.js calls experimental.
   const flags = verb === "gateway" ? ["--disable-warning=ExperimentalWarning"] : [];
   const isShared = members.length > 1;
@@ -130,16 +141,21 @@ function superviseProcess(
   }));
   const name = groupName(members.map((member) => member.name));
   const subject = isShared ? `the process of ${name}` : name;
+  const leftOut = new Set<number>();
   const supervisor = supervise(command, {
     onLine: (line) => {
       const writer = isShared ? nodeOfLine(line) : undefined;
       const own = logs.find(({ logName }) => writer !== undefined && logName === writer);
       // A line of the process itself, such as the reason for its end, concerns all its nodes.
       for (const log of own === undefined ? logs : [own]) log.write(line);
-      view.log((own ?? logs[0])?.index, line);
+      if (own !== undefined && line.includes(`"msg":"${leftOutText}`)) leftOut.add(own.index);
+      if (isShared && own === undefined) view.log(undefined, `${subject}: ${line}`);
+      else view.log((own ?? logs[0])?.index, line);
     },
-    onCrash: ({ how }, livedMs, waitMs) =>
-      view.log(undefined, `${subject} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`),
+    onCrash: ({ how }, livedMs, waitMs) => {
+      leftOut.clear();
+      view.log(undefined, `${subject} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`);
+    },
     onGone: ({ code, how }) => {
       const wrong = isShared ? "the configuration that it names" : members[0]?.config;
       const next =
@@ -148,7 +164,7 @@ function superviseProcess(
     },
   });
   for (const log of logs) void supervisor.down.then(log.close);
-  return supervisor;
+  return { supervisor, leftOut };
 }
 
 /** The `juno` command of the same installation: compiled if this file is. */
