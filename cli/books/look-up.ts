@@ -4,7 +4,7 @@ import { GatewayError } from "../../sdk/errors.ts";
 import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
 import { OldGateway } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
-import { undoOf } from "./references.ts";
+import { reversalOf, undoOf } from "./references.ts";
 import type { Session } from "./session.ts";
 
 export type OpenBook = { readonly session: Session; readonly book: Book };
@@ -55,7 +55,7 @@ export async function fatesOf(open: OpenBook, postings: readonly UsedReference[]
   const fates = new Map(postings.map((last) => [last.ref, { isInEffect: !last.isReversed, hasUndo: false, last }]));
   const reversed = postings.filter(({ isReversed }) => isReversed);
   if (reversed.length === 0) return fates;
-  const usualRefs = ({ ref }: UsedReference): string[] => [undoOf(ref), `${ref}-reversal`];
+  const usualRefs = ({ ref }: UsedReference): string[] => [undoOf(ref), reversalOf(ref)];
   const usual = await lookUp(open, reversed.flatMap(usualRefs));
   const reversals = new Map<string, UsedReference>();
   for (const used of reversed) {

@@ -33,6 +33,11 @@ export function undoOf(ref: string): string {
   return withEnding(ref, "~undo");
 }
 
+/** The reference of the reversal by `juno books reverse`, unless `--as` gives one. */
+export function reversalOf(ref: string): string {
+  return withEnding(ref, "-reversal");
+}
+
 /** Lacks the count that tells equal rows apart. Books keep these references forever, so the formula must not change. */
 export function derivedStem(day: string, contents: readonly string[]): string {
   return `${day}-${shortHash(JSON.stringify(contents.map(spellingKey)))}-`;

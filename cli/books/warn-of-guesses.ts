@@ -47,7 +47,7 @@ export function warnOfGuesses(
   const postedOf = ({ line, ref, day }: CheckedPosting): Posted => ({ ref: refs.get(line) ?? ref, day });
   for (const { text, reversible } of [...skipped, ...guessesOfVanished(checked, match, isProven, postedOf)]) {
     const remedy =
-      reversible === undefined ? "" : ` If it disagrees, run after the import: ${reversalOf(job, reversible)}`;
+      reversible === undefined ? "" : ` If it disagrees, run after the import: ${reversingCommand(job, reversible)}`;
     const warning = `warning: ${text}. Compare ${match.account} with the bank's latest balance.${remedy}`;
     session.context.process.stderr.write(`${visible(warning)}\n`);
   }
@@ -113,11 +113,14 @@ function describe({ posting, amount }: BookLine): string {
 }
 
 /** A reversal on the posting's own day restores past balances too. */
-function reversalOf({ book, session }: FileJob, { ref, day }: Posted): string {
+function reversingCommand({ book, session }: FileJob, { ref, day }: Posted): string {
   const { dir, gateway, tokenFile, ca, keeper, client, config, viaGateway } = session.flags;
   const openDay = day > (book.closed ?? "") ? day : undefined;
   const flags = wordsOf({ day: openDay, dir, gateway, tokenFile, ca, keeper, client, config, viaGateway });
-  return commandLine("books", "reverse", book.name, ref, ...flags);
+  const names = [book.name, ref];
+  // A bank's identifier may look like a flag.
+  const words = names.some((name) => name.startsWith("-")) ? [...flags, "--", ...names] : [...names, ...flags];
+  return commandLine("books", "reverse", ...words);
 }
 
 /** The lines for which rows of the first or last day are skipped, unless the overlap is shown. A page may end between two equal fares. */

@@ -20,7 +20,7 @@ import { Stop } from "../stop.ts";
 import { compare, whyRestored } from "./compare.ts";
 import { flawOfName, limits } from "./limits.ts";
 import { lookUp } from "./look-up.ts";
-import { spellingKey, whyMisspelt } from "./references.ts";
+import { reversalOf, spellingKey, whyMisspelt } from "./references.ts";
 import { openSender, reasonOf, type Sender, timeoutSignal, untilGatewayHas } from "./sender.ts";
 import {
   findBook,
@@ -226,7 +226,7 @@ export function post(
 
 export function reverse(this: Context, flags: ReverseFlags, name: string, ref: string): Promise<void> {
   return withSession(this, flags, async (session) => {
-    const { as: newRef = `${ref}-reversal`, day, memo } = flags;
+    const { as: newRef = reversalOf(ref), day, memo } = flags;
     const args = { ref, newRef, day: startOfDay(day), memo: memo === "" ? `Reverses ${ref}` : memo };
     const book = await findBook(session, name);
     // The ledger does not know the days of postings that the module of version 0.4 has made.

@@ -107,6 +107,17 @@ for (const [name, booked, balance, ofOlderFirst, ofNewerFirst] of [
   });
 }
 
+test.serial("the printed command reverses a hold whose identifier looks like a flag, or is very long", async (t) => {
+  for (const id of ["-Kq", "--help", "k7".repeat(98)]) {
+    const files = [`${id},@09,Hotel,-210.00`, "e5x,@11,Tea,-2.00"].map((last) => `${ids}|${settled}|${last}`);
+    const { stderr, book } = await importAll(...files);
+    const words = /books reverse (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
+    t.like(await runJunoHere(["books", "reverse", "--timeout", "120", ...words]), { code: 0 }, id);
+    for (const again of files) t.like(await book.load(again, ...bank), { code: 0 }, id);
+    t.is(await book.balance(), -691.95, id);
+  }
+});
+
 test.serial("a hold is named if the newer export brings no row, or begins on the day after it", async (t) => {
   const older = `${plain}|@03,Rent,-640|@05,Grocer,-37|@06,Hotel,-210|@07,Chemist,-12|@08,Tea,-2`;
   for (const newer of [older.replace("|@06,Hotel,-210", ""), `${plain}|@07,Hotel,-210|@07,Chemist,-12|@08,Tea,-2`]) {
