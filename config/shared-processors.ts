@@ -33,6 +33,14 @@ export function stopScale(processNodes = 1): number {
   return Math.ceil(processNodes / nodesPerStop);
 }
 
+/**
+ * The factor for `heartbeatMs` in a process with this many nodes. Its one thread checks every heartbeat once for each of them, and
+ * their repeats count in heartbeats too. The election timeout must grow at least as much.
+ */
+export function heartbeatScale(processNodes: number, timeoutScale = 1): number {
+  return Math.min(Math.ceil(processNodes / smallClusterNodes), timeoutScale);
+}
+
 /** Verbs wait a minute for a gateway, which may wait this long for reports, and ten seconds more. */
 const reportMsMax = 32_000;
 

@@ -7,7 +7,7 @@ import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
-import { sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
+import { heartbeatScale, sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
@@ -68,6 +68,7 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
       passphraseCommand: config.node.passphraseCommand,
       secretSeed,
       ...consensus,
+      heartbeatMs: consensus.heartbeatMs * heartbeatScale(processNodes, consensus.timeoutScale),
       throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, place),
       reportEveryMs: sharedReportMs(Math.min(sharing?.timeoutScale ?? 1, consensus.timeoutScale ?? 1)),
       keepEntries: log.keepEntries,

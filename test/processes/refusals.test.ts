@@ -10,6 +10,7 @@ import {
   timeoutScaleIn,
 } from "../../cluster/ops/launch/process-groups.ts";
 import { nodeOfLine } from "../../cluster/text-log.ts";
+import { heartbeatScale } from "../../config/shared-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 
@@ -28,6 +29,10 @@ test("any number of nodes fills any number of processes evenly, in their order",
 
 test("timeouts follow the processes, if there are fewer than processors", (t) => {
   t.deepEqual([timeoutScaleIn(64, 2, 64), timeoutScaleIn(64, 16, 2), timeoutScaleIn(64, 64, 64)], [16, 16, 1]);
+});
+
+test("heartbeats are rarer only in a process of many nodes, and keep their distance from the election timeout", (t) => {
+  t.deepEqual([heartbeatScale(1, 16), heartbeatScale(4, 16), heartbeatScale(32, 16), heartbeatScale(32)], [1, 1, 8, 1]);
 });
 
 test("the flag is suggested where nodes crowd the processors or lack memory", (t) => {
