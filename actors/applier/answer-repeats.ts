@@ -29,7 +29,7 @@ export type Repeats = {
 /** So many repeats of a result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's retries. */
 export const usefulRepeatsMax = 6;
 /** The budget for large results, and how far ahead of it they may be. Each piece of mail costs a signature, so they leave in steps. */
-export const repeatedBytesPerMs = 8000;
+export const repeatedBytesPerMs = 5000;
 export const aheadMs = 500;
 const stepMs = 30;
 
