@@ -207,7 +207,7 @@ function findResult({ memory, parts }: ResultsKept, request: RequestId): Place |
   for (let i = parts.length - 1; i >= 0; i--) {
     const part = parts[i];
     if (part === undefined || part.of < of) return undefined;
-    if (part.of > of) continue;
+    if (part.of > of || part.requestsInFile?.includes(request % partWidth) === false) continue;
     const heads = headsOf(memory, part);
     for (let at = 0; at < heads.length; at += headNumbers) {
       if (heads[at] !== request % partWidth) continue;

@@ -16,8 +16,11 @@ export type Part = {
   used: number;
   /** Its offset in the file: heads, then bytes. Undefined while it is in memory. */
   at: number | undefined;
+  /** Once it is in the file, its requests modulo `partWidth`. Without them, one repeat of a large result could read `partWidth` parts. */
+  requestsInFile?: Uint8Array;
 };
 
+/** At most 256, since `requestsInFile` has one byte for each request. */
 export const partWidth = 256;
 export const headNumbers = 3;
 const headBytes = headNumbers * 4;
@@ -130,6 +133,7 @@ export function spillOver(memory: ResultsMemory): void {
     memory.file.write(at, new Uint8Array(heads.buffer, heads.byteOffset, heads.byteLength));
     memory.file.write(at + heads.byteLength, part.bytes.subarray(0, part.used));
     part.at = at;
+    part.requestsInFile = new Uint8Array(part.count).map((_, row) => heads[row * headNumbers] ?? 0);
     part.heads = noHeads;
     part.bytes = noBytes;
   }

@@ -294,6 +294,24 @@ test("many repeats of a large result get one answer and are waste, and only a cl
   t.deepEqual(leaving(state), []);
 });
 
+test("a repeat reads one part of the file, however many large results its neighbours have", (t) => {
+  const { state } = applierAt();
+  state.io.machine.apply = () => new Uint8Array(140_000);
+  const segments = range(1, 520).map((request) => numbered(request, [request]));
+  for (const segment of segments) {
+    receive(state, { kind: "apply", segments: [segment] });
+    leaving(state);
+  }
+  const payer = clientAccountId(7, true);
+  const asked = [1, 128, 255, 256];
+  receive(state, { kind: "repeat", requests: asked.map((request) => ({ ...repeated(segments[request - 1]), payer })) });
+  t.is(state.results.reads, asked.length);
+  t.deepEqual(
+    leaving(state),
+    asked.map((request) => `7/${request}`),
+  );
+});
+
 test("a client's first repeats are no waste in any order, even if another has repeated its commands", (t) => {
   for (const bytes of [10, 2000]) {
     const { state } = applierAt();
