@@ -293,13 +293,13 @@ function record(session: Session, effects: readonly Effect[]): void {
   for (const { job, commands } of records) dispatch(session, { kind: "recorded", job, commands });
 }
 
-/** Returns `returned`. The types accept an async function, and released versions ran one, so it is not refused. */
+/** Returns `returned`. The types accept an async function for the sync, and released versions ran one, so it is not refused. */
 function warnIfAsync<T>(session: Session, returned: T): T {
   if (session.hasWarnedOfAsync || typeof Object(returned).then !== "function") return returned;
   session.hasWarnedOfAsync = true;
   process.emitWarning(
-    "onSigned, or the function that it returns, returned a promise. The client does not wait for it, so commands are sent before " +
-      "their record is durable. Make both functions synchronous, for example with writeSync and fsyncSync of node:fs",
+    "onSigned, or the function that it returns, returned a promise. The client does not wait for it, so a record is not durable " +
+      "before its commands are sent. Make both functions synchronous, for example with writeSync and fsyncSync of node:fs",
     { code: "JUNO_ASYNC_ON_SIGNED" },
   );
   return returned;

@@ -49,6 +49,8 @@ export function stateFaults({ disagreement, missingApplication: missing }: NodeS
 export function readyChecks(status: NodeStatus): ReadyCheck[] {
   const { starting, leader, left, catchUp, commitIndex, appliedIndex, stuck } = status;
   const { validators, quorum, connected } = connectedValidators(status);
+  // A standby follows no leader, so its start never ends.
+  const isStarting = catchUp?.isStarting === true && isValidator(status);
   return [
     ...(stuck === undefined ? [] : [{ name: "actors", ok: false, detail: stuckText(stuck) }]),
     ...(left === undefined ? [] : [{ name: "state", ok: false, detail: `differed at index ${left.index}` }]),
@@ -58,7 +60,7 @@ export function readyChecks(status: NodeStatus): ReadyCheck[] {
       ok: starting === undefined,
       detail: starting === undefined ? "replayed" : `${starting.applied} of ${starting.total} entries replayed`,
     },
-    ...(catchUp?.isBehind === true || catchUp?.isStarting === true
+    ...(catchUp !== undefined && (catchUp.isBehind || isStarting)
       ? [
           {
             name: "behind",

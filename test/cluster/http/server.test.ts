@@ -48,6 +48,8 @@ test("a node is alive at once, and ready when its log is replayed, a leader know
   const returned = await (await served(t, () => sampleStatus({ catchUp }))).get("/readyz?verbose");
   t.is(returned.code, 503);
   t.regex(returned.text, /\[-\] behind: catching up after the start, at index \d+ of 80000/);
+  const standby = await served(t, () => sampleStatus({ catchUp, membership: "standby", leader: null }));
+  t.notRegex((await standby.get("/readyz?verbose")).text, /behind/);
 
   const away = { id: 1, connected: false, queuedBytes: 0, dropped: 0 };
   const lonely = sampleStatus({ leader: null, starting: { applied: 45, total: 100 }, peers: [away, away, away] });
