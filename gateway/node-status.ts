@@ -6,6 +6,9 @@ import { because } from "../config/files/because.ts";
 import type { Checked } from "../wire/types.ts";
 import { statusBytesMax, statusMaxAgeMs, statusTimeoutMs } from "./limits.ts";
 
+/** More than the turns of the event loop that a request needs to connect, write and read. */
+const timeoutSteps = 5;
+
 export type NodeSource = { readonly id: number; readonly http: string; readonly token: string | undefined };
 
 /** The answer of each node, by id; a reason says why one gave none. */
@@ -39,8 +42,7 @@ async function readStatus({ http, token }: NodeSource): Promise<Checked<NodeStat
 function get(url: string, token: string | undefined): Promise<string> {
   const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(statusTimeoutMs);
-    const asked: ClientRequest = request(url, { headers, signal }, (response) => {
+    const asked: ClientRequest = request(url, { headers }, (response) => {
       let text = "";
       response.setEncoding("utf8");
       response.on("error", reject);
@@ -54,6 +56,16 @@ function get(url: string, token: string | undefined): Promise<string> {
       });
     });
     asked.on("error", reject);
+    limitWait(asked);
     asked.end();
   });
+}
+
+/** Counts the time in steps, at most one in each turn of the event loop: a gateway that is busy, as in a flood, must not blame the node. */
+function limitWait(asked: ClientRequest): void {
+  let steps = 0;
+  const timer = setInterval(() => {
+    if (++steps === timeoutSteps) asked.destroy(new Error(`no answer within ${statusTimeoutMs / 1000} s`));
+  }, statusTimeoutMs / timeoutSteps).unref();
+  asked.once("close", () => clearInterval(timer));
 }
