@@ -124,8 +124,10 @@ function noteOf({ role, left, behind, uptimeMs, pid }: NodeView, hasScar: boolea
   if (role === "starting") return "reads its log";
   if (left !== undefined) return leftText(left);
   if (hasScar) return `back after a failure, up ${duration(uptimeMs)}`;
-  if (behind > 0) return `${plural(behind, "entry", "entries")} behind`;
-  return [`up ${duration(uptimeMs)}`, h("span", { class: "process" }, `, process ${pid}`)];
+  if (behind > 0 && role !== "leader") return `${plural(behind, "entry", "entries")} behind`;
+  // In a flood, the leader's status is often older than a follower's. Its card must still name the process.
+  const state = behind > 0 ? `${count(behind)} behind` : `up ${duration(uptimeMs)}`;
+  return [state, h("span", { class: "process" }, `, process ${pid}`)];
 }
 
 function leftText({ index, ownHash, agreedHash, dump }: NonNullable<NodeView["left"]>): string {

@@ -1,10 +1,12 @@
 /** What the console computes from the gateway's answers, without a browser. */
 import test from "ava";
+import { type ComponentChildren, type FunctionComponent, toChildArray } from "preact";
 import { hrefOf, readAddress, readIndex } from "../../../gateway/console/address.ts";
 import { type ClusterAnswer, viewOf } from "../../../gateway/console/cluster-view.ts";
 import { commitLatency } from "../../../gateway/console/commit-latency.ts";
 import { amount, grouped, moment, refusalOf } from "../../../gateway/console/format.ts";
 import { advance, emptyHistory } from "../../../gateway/console/history.ts";
+import { NodeCards } from "../../../gateway/console/node-cards.ts";
 import { healthOf } from "../../../gateway/console/overview.ts";
 import { parseInput } from "../../../gateway/console/read-input.ts";
 import { briefly } from "../../../gateway/console/values.ts";
@@ -156,4 +158,23 @@ test("a connected node whose first status comes late has not failed", (t) => {
   const late = advance(emptyHistory, viewOf({ ...whole, nodes }, undefined), 0);
   const { downAt, marks } = advance(late, viewOf(whole, late.last), 1);
   t.deepEqual([...downAt, ...marks], []);
+});
+
+/** For components without hooks. */
+function textOf(children: ComponentChildren): string {
+  const texts = toChildArray(children).map((child) => {
+    if (typeof child !== "object") return child;
+    const { type, props } = child;
+    return textOf(typeof type === "string" ? props.children : (type as FunctionComponent)(props));
+  });
+  return texts.join("");
+}
+
+test("the leader's card names its process, also while a follower reports a higher index", (t) => {
+  const cluster = answer(60, 5000);
+  const status = sampleStatus({ id: 0, pid: 4321, role: "leader", commitIndex: 4016 });
+  const nodes = cluster.nodes.map((node) => (node.id === 0 ? { ...node, status } : node));
+  const view = viewOf({ ...cluster, nodes }, undefined);
+  const cards = NodeCards({ view, reports: undefined, downAt: new Map(), now: 1000 });
+  t.regex(textOf(cards), /^node0Leader.*984 behind, process 4321.*node1/);
 });
