@@ -76,7 +76,7 @@ async function watch(cluster: TestCluster, honest: readonly number[], leader: nu
 }
 
 async function isHarmless(fault: Fault, layout: string): Promise<boolean> {
-  const { name, faulty, withoutQuorum, hasSecondBurst, filler, begin } = fault;
+  const { name, faulty, withoutQuorum, hasSecondBurst, overloadsFirst, filler, begin } = fault;
   await using stack = new AsyncDisposableStack();
   const cluster = stack.adopt(await makeCluster(4, 5), (made) => made.dispose());
   const faultFileOf = (node: number): string => join(cluster.layout.dir, `faulty-${node}`);
@@ -92,12 +92,16 @@ async function isHarmless(fault: Fault, layout: string): Promise<boolean> {
   if (filler !== undefined) stack.use(setInterval(() => raw.sendToAll(raw.command(filler)), noiseEveryMs));
   const answeredAt = await startFlood(client);
   const calm = await calmRate(cluster, answeredAt);
-  const leader = await cluster.leader();
-  const before = await watch(cluster, nodes, leader, 0);
+  let leader = await cluster.leader();
+  let before = await watch(cluster, nodes, leader, 0);
   const culprit = faulty && (faulty === "leader" ? leader : (leader + 1) % nodes.length);
   if (culprit !== undefined) writeFileSync(faultFileOf(culprit), "");
   if (withoutQuorum) for (const node of [2, 3]) await cluster.end(node, "SIGKILL");
   const act = await begin?.({ cluster, client, raw, others, leader });
+  if (overloadsFirst) {
+    leader = await cluster.leader();
+    before = await watch(cluster, nodes, leader, 0);
+  }
   const began = performance.now();
   // The first burst is short, so that nodes have read all of it when the second begins.
   const isPaused = (ms: number): boolean => hasSecondBurst === true && ms > 3 * noiseEveryMs && ms < pauseMs;

@@ -33,6 +33,8 @@ export type Fault = {
   readonly hasSecondBurst?: true;
   /** Client 1 sends a command with this payload every 20 ms, also before the fault. */
   readonly filler?: Uint8Array;
+  /** Its preparation is a long overload of valid commands, in which leaders hand over as planned. Terms count from its end. */
+  readonly overloadsFirst?: true;
   /** Returns what is done every 20 ms from then on. */
   readonly begin?: (stage: Stage) => Promise<(() => void) | undefined>;
 };
@@ -110,8 +112,12 @@ export const faults: readonly Fault[] = [
   { name: "large-repeats", begin: repeatLargeResult },
   { name: "wrong-signatures", begin: async ({ raw }) => wrongSignatures(raw) },
   { name: "four-clients", begin: wasteTogether },
-  { name: "saved-results", begin: ({ client, raw }) => askForSavedResults(client, [raw]) },
-  { name: "saved-results-of-four", begin: ({ client, raw, others }) => askForSavedResults(client, [raw, ...others]) },
+  { name: "saved-results", overloadsFirst: true, begin: ({ client, raw }) => askForSavedResults(client, [raw]) },
+  {
+    name: "saved-results-of-four",
+    overloadsFirst: true,
+    begin: ({ client, raw, others }) => askForSavedResults(client, [raw, ...others]),
+  },
   { name: "second-burst", hasSecondBurst: true, begin: wasteTogether },
   { name: "foreign-appends", begin: sendForeignAppends },
   { name: "filler-first", faulty: "leader", filler: smallCommand },
