@@ -26,7 +26,9 @@ function timerOfSetting(name: string): Timer {
 
 function timerOfConstant(name: string, file: string): Timer {
   const source = read(file);
-  const match = new RegExp(`(?:const ${name} =|^  ${name}:) ([\\d_.]+)(?: / (\\d+))?[;,]`, "m").exec(source);
+  const match = new RegExp(`(?:const ${name}(?:: number)? =|^  ${name}:) ([\\d_.]+)(?: / (\\d+))?[;,]`, "m").exec(
+    source,
+  );
   if (match === null) throw new Error(`${file} does not define ${name}`);
   const [, dividend = "", divisor = "1"] = match;
   const value = Number(dividend.replaceAll("_", "")) / Number(divisor);
