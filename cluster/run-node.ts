@@ -34,7 +34,8 @@ import type { ThreadOwner } from "./threads/thread-owner.ts";
 import { watchExpiry } from "./tls/expiry.ts";
 
 export type NodeProcess = {
-  readonly addresses: RunningNode["addresses"];
+  /** Where it listens, with the real ports; "" while it has left the others. */
+  readonly addresses: { readonly peers: string; readonly clients: string };
   /** Stops the node; may be called again. */
   readonly stop: () => Promise<void>;
   /** Resolves with the reason if the node fails; it is stopped then. */
@@ -64,7 +65,10 @@ export function runNode(given: NodeConfig, stop?: AbortSignal): Promise<NodeStar
   return runNodeOn(undefined, given, stop);
 }
 
-/** Like `runNode`, on threads that other nodes of this process may share. */
+/**
+ * Like `runNode`, on threads that other nodes of this process may share.
+ * @internal Its declaration would bring those of all actors into the package.
+ */
 export async function runNodeOn(
   threads: ThreadOwner | undefined,
   given: NodeConfig,
