@@ -102,7 +102,10 @@ test.serial(
       const earlier = restarts();
       const { code, stderr } = await runJunoHere(["keys", "rotate", "node1", "--dir", dir]);
       t.is(code, 0, stderr);
-      await eventually("the restart", async () => restarts() > earlier || undefined);
+      await eventually("the restart", async () => restarts() > earlier || undefined).catch((error) => {
+        t.log(shared.output.slice(-8000));
+        throw error;
+      });
       await client.send("AdjustAccount a 1%1");
       await cluster.agreement();
     };
