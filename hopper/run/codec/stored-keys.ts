@@ -172,7 +172,7 @@ const pairHead = 0x82;
 
 /** By its first byte, the length of a number, truth value, text or byte string; 0 if further bytes decide that. */
 const scalarBytes = Uint8Array.from({ length: 256 }, (_, lead) => {
-  const major = lead >> 5;
+  const major = majorAt(Uint8Array.of(lead), 0);
   const low = lead & 0x1f;
   if (major === 2 || major === 3) return low < 24 ? 1 + low : 0;
   return major === 6 ? 0 : afterHead(Uint8Array.of(lead), 0);
