@@ -22,12 +22,15 @@ export function adoptNextKey(keyFile: string): void {
   }
 }
 
-/** The function returns undefined while there is no next key, or its passphrase is still being fetched. */
+/**
+ * Signs with the newest key on the disk: the next one may have replaced the old file before the running member has learned of the change.
+ * The function returns undefined if that file cannot be read, or its passphrase is still being fetched.
+ */
 export function nextKeySigner({ key, passphraseCommand }: KeyPlace): (message: Uint8Array) => Uint8Array | undefined {
-  const file = nextKeyFile(key);
+  const next = nextKeyFile(key);
   return (message) => {
-    const pair = existsSync(file) ? readKeyFile(file, passphraseCommand, false) : undefined;
-    return pair?.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
+    const pair = readKeyFile(existsSync(next) ? next : key, passphraseCommand, false);
+    return pair.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
   };
 }
 
