@@ -32,6 +32,7 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   state.isAfterHandOver = isPlanned && !leaderGivesUp(state);
   if (isPlanned) state.endedTerms.planned++;
   else if (state.term > state.origin.term) state.endedTerms.failed++;
+  if (state.acknowledged > 0) state.acknowledgedBefore = { term: state.term, index: state.acknowledged };
   state.term = term;
   // A node that has only joined the others backs off like them. Otherwise they would disagree on when each candidate is due.
   if (!isPlanned) beginBackoff(state);

@@ -40,10 +40,11 @@ function forgottenVote(state: State, proof: ElectionProof): string | undefined {
   return `its vote for node ${leader} in term ${term}`;
 }
 
+/** Earlier terms count too: a node may join an election before any peer has shown it a certificate. */
 function forgottenAcknowledgement(state: State, certificate: Certificate): string | undefined {
   const { term, index } = certificate;
-  if (!isSigner(state, certificate.endorsements) || term < state.term) return undefined;
-  if (term === state.term && index <= state.acknowledged) return undefined;
+  const known = term < state.term ? state.acknowledgedBefore : { term: state.term, index: state.acknowledged };
+  if (!isSigner(state, certificate.endorsements) || comparePoints(certificate, known) <= 0) return undefined;
   return `its acknowledgement of index ${index} in term ${term}`;
 }
 

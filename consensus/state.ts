@@ -166,6 +166,8 @@ export type State = {
   commit: Certificate | undefined;
   /** How far the log is acknowledged in the current term; `nothingMore` if no more of it may be. */
   acknowledged: LogIndex;
+  /** This node has acknowledged nothing beyond this point in earlier terms. */
+  acknowledgedBefore: Pick<Point, "term" | "index">;
   /** Entries that were removed from the log, up to the lock. */
   displaced: readonly Segment[];
   role: Role;
@@ -232,6 +234,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     lock: durable.lock,
     commit: durable.commit,
     acknowledged: durable.acknowledged?.term === durable.term ? durable.acknowledged.index : (0 as LogIndex),
+    acknowledgedBefore: { term: durable.term, index: 0 as LogIndex },
     displaced: durable.displaced,
     role: followerOf(undefined, undefined),
     enteredTick: tick,
@@ -329,7 +332,7 @@ export function pointOf(state: State, certificate: Certificate | undefined): Poi
 }
 
 /** Orders points like locks: by the term of the votes, then by index. */
-export function comparePoints(a: Point, b: Point): number {
+export function comparePoints(a: Pick<Point, "term" | "index">, b: Pick<Point, "term" | "index">): number {
   return a.term - b.term || a.index - b.index;
 }
 

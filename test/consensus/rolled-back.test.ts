@@ -1,4 +1,5 @@
 import test from "ava";
+import { enterTerm } from "../../consensus/election.ts";
 import { forgottenIn } from "../../consensus/rolled-back.ts";
 import type { State } from "../../consensus/state.ts";
 import type { Durable } from "../../wire/durable.ts";
@@ -49,6 +50,15 @@ test("a replication certificate with an acknowledgement of its own that it does 
   t.deepEqual(inLock(member(in5(7)), 5, 8), thrice("its acknowledgement of index 8 in term 5"));
   t.deepEqual(inLock(member(in5(7)), 6, 1), thrice("its acknowledgement of index 1 in term 6"));
   t.deepEqual(inLock(member(in5(7), 0), 6, 1), thrice("nothing"));
+});
+
+test("a node that has entered later terms since its start still knows what it has acknowledged", (t) => {
+  const state = member(in5(7));
+  for (const term of [6, 8]) enterTerm(state, term as Term, undefined);
+  const shown = (term, index) => inLock(state, term, index)[0];
+  t.deepEqual([shown(4, 9), shown(5, 7)], ["nothing", "nothing"]);
+  t.is(shown(5, 8), "its acknowledgement of index 8 in term 5");
+  t.is(shown(7, 1), "its acknowledgement of index 1 in term 7");
 });
 
 test("a commit certificate with a vote of its own above its lock", (t) => {
