@@ -230,8 +230,11 @@ function measureLag(state: CatchUp, position: Position, now: number, waitedMs: n
 function endsStart(state: CatchUp, { appliedIndex, leader }: Position, known: number, now: number): boolean {
   state.ledSince = leader === undefined ? undefined : (state.ledSince ?? now);
   const { index, ms } = state.unapplied ?? { index: known, ms: 0 };
-  const isInformed = leader === state.config.self || now - ms >= (state.ledSince ?? now) + nearMs;
-  return isInformed && ms < nearMs && appliedIndex >= Math.min(index, known);
+  const ledMs = now - (state.ledSince ?? now);
+  const isInformed = leader === state.config.self || ledMs - ms >= nearMs;
+  // The limit grows in a long start, or a leader could keep the node just behind forever.
+  const allowedMs = nearMs * Math.max(1, ledMs / syncMsMax);
+  return isInformed && ms < allowedMs && appliedIndex >= Math.min(index, known);
 }
 
 function lagAfter(lag: Lag | undefined, reached: number, known: number, passedMs: number): Lag | undefined {

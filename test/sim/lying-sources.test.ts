@@ -135,6 +135,7 @@ test("a node's start ends once it applies committed entries within a second, how
     [900, 1200].map((ms) => startMs(inFlood(ms)) <= 3000),
     [true, false],
   );
+  t.true(startMs(inFlood(1900)) <= 2 * syncMsMax, "a leader cannot keep it just behind forever");
 });
 
 test("a leader that claims a longer log prolongs a node's start only until the others have answered", (t) => {
