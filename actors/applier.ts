@@ -14,7 +14,7 @@ import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
-import { answerLargeRepeats, answerRepeats } from "./applier/answer-repeats.ts";
+import { answerLargeRepeats, answerRepeats, countApplied } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
@@ -75,20 +75,23 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
-    repeats: { payers: new Map(), large: createTurns(answerBytesMax), paidAt: Number.NEGATIVE_INFINITY },
+    repeats: { payers: new Map(), large: createTurns(answerBytesMax), paidAt: Number.NEGATIVE_INFINITY, busyUntil: 0 },
     appliedIndex,
   };
 }
 
 export function receive(state: State, mail: Mail): readonly Post[] {
   switch (mail.kind) {
-    case "apply":
+    case "apply": {
+      const before = state.appliedIndex;
       for (const segment of mail.segments) applySegment(state, segment);
       state.pace.appliedAt = state.io.now();
+      countApplied(state.repeats, state.appliedIndex - before, state.pace.appliedAt);
       spendOn(state.spent, undefined, state.pace.appliedAt);
       compare(state);
       // After a large batch, answers leave at once instead of when no more mail waits.
       return mail.tell ? [applied(state), ...answer(state)] : [];
+    }
     case "replay":
       for (const segment of mail.segments) applySegment(state, segment);
       compare(state);

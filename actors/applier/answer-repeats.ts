@@ -24,14 +24,19 @@ export type Repeats = {
   readonly large: Turns<{ readonly repeated: RepeatedCommand; readonly bytes: number; readonly of: Payer }>;
   /** The time at which the budget has paid for all large results so far. */
   paidAt: number;
+  /** The time until which applied entries keep the node busy. */
+  busyUntil: number;
 };
 
 /** So many repeats of a result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's retries. */
 export const usefulRepeatsMax = 6;
 /** The budget for large results, and how far ahead of it they may be. Each piece of mail costs a signature, so they leave in steps. */
-export const repeatedBytesPerMs = 5000;
+export const repeatedBytesPerMs = 8000;
 export const aheadMs = 500;
 const stepMs = 30;
+/** Commands come first. Each applied entry keeps the node busy for `entryMs`, and meanwhile the budget's rate is divided by `busyFactor`. */
+export const busyFactor = 8;
+const entryMs = 0.5;
 
 const keyOf = ({ client, request }: RepeatedCommand): string => `${client}/${request}`;
 
@@ -71,6 +76,10 @@ function addRepeat({ repeats, counters }: State, payer: number, repeated: Repeat
   return unmarked !== undefined;
 }
 
+export function countApplied(repeats: Repeats, entries: number, now: number): void {
+  repeats.busyUntil = Math.min(Math.max(repeats.busyUntil, now) + entries * entryMs, now + aheadMs);
+}
+
 /** Queues the large results that the budget allows now. Returns the milliseconds until further ones are due, if any wait. */
 export function answerLargeRepeats(state: State): number | undefined {
   const { repeats, io } = state;
@@ -78,9 +87,10 @@ export function answerLargeRepeats(state: State): number | undefined {
   const now = io.now();
   const waitMs = repeats.paidAt - (now + aheadMs - stepMs);
   if (waitMs > 0) return Math.ceil(waitMs);
+  const bytesPerMs = repeatedBytesPerMs / (now < repeats.busyUntil ? busyFactor : 1);
   for (let next = nextItem(repeats.large); next !== undefined; next = nextItem(repeats.large)) {
     if (repeats.paidAt > now + aheadMs) return stepMs;
-    repeats.paidAt = Math.max(repeats.paidAt, now) + next.bytes / repeatedBytesPerMs;
+    repeats.paidAt = Math.max(repeats.paidAt, now) + next.bytes / bytesPerMs;
     removeItem(repeats.large, next.bytes);
     next.of.waiting.delete(keyOf(next.repeated));
     repeatAnswer(state, next.repeated);

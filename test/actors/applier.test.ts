@@ -1,5 +1,5 @@
 import test from "ava";
-import { aheadMs, repeatedBytesPerMs, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
+import { aheadMs, busyFactor, repeatedBytesPerMs, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
 import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
@@ -357,8 +357,10 @@ test("all clients share one budget for large results in turns, and each result l
   const segments = range(1, 202).map((request) =>
     numbered(request, [request], new Uint8Array(request < 202 ? bytes : 10)),
   );
+  now = -1000;
   receive(state, { kind: "apply", segments });
   leaving(state);
+  now = 0;
   const repeatAs = (client, asked) =>
     receive(state, {
       kind: "repeat",
@@ -383,4 +385,31 @@ test("all clients share one budget for large results in turns, and each result l
   );
   t.true(left.indexOf("7/201") <= atOnce + 5, "the second client waits for one turn of the first");
   t.true(now <= (201 * bytes) / repeatedBytesPerMs);
+});
+
+test("large repeats get only a part of their budget while commands are applied", (t) => {
+  const { state } = applierAt();
+  const bytes = 64_000;
+  let now = 0;
+  state.io.now = () => now;
+  const saved = range(1, 300).map((request) => numbered(request, [request], new Uint8Array(bytes)));
+  receive(state, { kind: "apply", segments: saved });
+  leaving(state);
+  const requests = saved.map((segment) => ({ ...repeated(segment), payer: clientAccountId(7, true) }));
+  receive(state, { kind: "repeat", requests });
+  let next = 301;
+  const bytesPerMsWith = (entries) => {
+    let repeats = 0;
+    for (let step = 0; step < 20; step++, now += 50, next += entries) {
+      receive(state, { kind: "apply", segments: [numbered(next, range(next, next + entries - 1))] });
+      repeats += leaving(state).length - entries;
+    }
+    return (repeats * bytes) / 1000;
+  };
+  // The first second also uses up the budget's lead.
+  bytesPerMsWith(150);
+  const inFlood = bytesPerMsWith(150);
+  t.true(Math.abs(inFlood - repeatedBytesPerMs / busyFactor) <= 128, `${inFlood} bytes a millisecond`);
+  bytesPerMsWith(1);
+  t.true(bytesPerMsWith(1) > 0.7 * repeatedBytesPerMs, "a few commands do not keep the node busy");
 });

@@ -106,7 +106,7 @@ async function isHarmless(fault: Fault, layout: string): Promise<boolean> {
   // The first burst is short, so that nodes have read all of it when the second begins.
   const isPaused = (ms: number): boolean => hasSecondBurst === true && ms > 3 * noiseEveryMs && ms < pauseMs;
   stack.use(setInterval(() => isPaused(performance.now() - began) || act?.(), noiseEveryMs));
-  const ms = faultMs + (hasSecondBurst ? pauseMs : 0);
+  const ms = Math.max(faultMs, overloadsFirst ? 60_000 : 0) + (hasSecondBurst ? pauseMs : 0);
   const honest = nodes.filter((node) => node !== culprit);
   const { megabytes, term, reignMs } = await watch(cluster, honest, leader, ms);
 

@@ -33,7 +33,10 @@ export type Fault = {
   readonly hasSecondBurst?: true;
   /** Client 1 sends a command with this payload every 20 ms, also before the fault. */
   readonly filler?: Uint8Array;
-  /** Its preparation is a long overload of valid commands, in which leaders hand over as planned. Terms count from its end. */
+  /**
+   * Its preparation is a long overload of valid commands, in which leaders hand over as planned. Terms count from its end.
+   * It is measured for a minute, which covers several of its bursts and checkpoints.
+   */
   readonly overloadsFirst?: true;
   /** Returns what is done every 20 ms from then on. */
   readonly begin?: (stage: Stage) => Promise<(() => void) | undefined>;
@@ -63,7 +66,7 @@ const savedCount = 2000;
 const askEvery = 500;
 
 /** Each of these clients asks for all its saved-up results at once. */
-async function askForSavedResults(client: JunoClient, faulty: readonly RawClient[]): Promise<() => void> {
+async function askForSavedResults({ cluster, client }: Stage, faulty: readonly RawClient[]): Promise<() => void> {
   await prepareLargeResult(client);
   const batches = faulty.map((raw) =>
     raw.identity.batch(Array.from({ length: savedCount }, () => raw.command(Buffer.from("ObserveAccounts")))),
@@ -82,6 +85,9 @@ async function askForSavedResults(client: JunoClient, faulty: readonly RawClient
     },
     180_000,
   );
+  // The first checkpoint with these results is a cost of making them, not of asking for them.
+  const { index } = await client.send("ObserveAccount a");
+  await eventually("a checkpoint", async () => ((await cluster.status(0))?.checkpointIndex ?? 0) > index || undefined);
   let ticks = 0;
   return () => ticks++ % askEvery === 0 && sendAll();
 }
@@ -112,11 +118,11 @@ export const faults: readonly Fault[] = [
   { name: "large-repeats", begin: repeatLargeResult },
   { name: "wrong-signatures", begin: async ({ raw }) => wrongSignatures(raw) },
   { name: "four-clients", begin: wasteTogether },
-  { name: "saved-results", overloadsFirst: true, begin: ({ client, raw }) => askForSavedResults(client, [raw]) },
+  { name: "saved-results", overloadsFirst: true, begin: (stage) => askForSavedResults(stage, [stage.raw]) },
   {
     name: "saved-results-of-four",
     overloadsFirst: true,
-    begin: ({ client, raw, others }) => askForSavedResults(client, [raw, ...others]),
+    begin: (stage) => askForSavedResults(stage, [stage.raw, ...stage.others]),
   },
   { name: "second-burst", hasSecondBurst: true, begin: wasteTogether },
   { name: "foreign-appends", begin: sendForeignAppends },
