@@ -21,7 +21,7 @@ import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
 import { scalingBenchmark } from "./scaling.ts";
-import { throughputBenchmark } from "./throughput.ts";
+import { separateBenchmark, throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
@@ -102,12 +102,16 @@ function partsOf(
         common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs },
       );
   const onFour = { ...common, nodes: 4 };
-  // The demo warms a cluster up in a third of the time. `peers` and `cores` measure std/money.
+  // The demo warms a cluster up in a third of the time. `peers` measures std/money.
   const demo = { ...common, workload: "demo" };
   const inSpread = [
     ...(common.set ?? []).filter((text) => !text.startsWith("threads.layout=")),
     "threads.layout=spread",
   ];
+  // Nodes that share a process have the layout `single`.
+  const sharing = common.set?.some((text) => text.startsWith("threads.layout="))
+    ? {}
+    : ({ processes: "auto" } as const);
   const continents = join(packageRoot, "examples", "regions", "continents.toml");
   return {
     peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
@@ -117,7 +121,12 @@ function partsOf(
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
-    throughput: part(throughputBenchmark, demo, { nodes: [4, 8, 12, 16, 20, 32], seconds: floodSeconds, runs }),
+    throughput: part(
+      throughputBenchmark,
+      { ...demo, ...sharing },
+      { nodes: [4, 8, 16, 32, 64], seconds: floodSeconds, runs },
+    ),
+    separate: part(separateBenchmark, demo, { nodes: [4, 8, 12, 16, 20], seconds: floodSeconds, runs }),
     latency: part(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },

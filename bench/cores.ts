@@ -55,7 +55,7 @@ export const coresBenchmark: Benchmark<CoresFlags> = {
   pictures,
 };
 
-/** `juno bench all` saves the run with `shortCoresFlags` under this name, next to its comparison of layouts. */
+/** `juno bench all` saves the run with `shortCoresFlags` under this name. */
 export const spreadBenchmark: Benchmark<CoresFlags> = {
   ...coresBenchmark,
   name: "spread",

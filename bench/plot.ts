@@ -40,7 +40,7 @@ import type { RunFile } from "./report/run-file.ts";
 import { captionWarningsOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
 import { labelled, type Summary } from "./report/series.ts";
 import { scalingBenchmark } from "./scaling.ts";
-import { throughputBenchmark } from "./throughput.ts";
+import { separateBenchmark, throughputBenchmark } from "./throughput.ts";
 
 export type PlotFlags = { readonly out?: string };
 
@@ -63,6 +63,7 @@ const reports: readonly Report[] = [
   recoveryBenchmark,
   regionsBenchmark,
   scalingBenchmark,
+  separateBenchmark,
   spreadBenchmark,
   throughputBenchmark,
   checkBenchmark,

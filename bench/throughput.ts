@@ -14,7 +14,7 @@ import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { sweepSettings, variantsOf, withOneLayout } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, memoryOf, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
-import { type Panel, type Picture, picture, pointsOf, singlePanel } from "./report/charts.ts";
+import { type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { labelled, ofMetric } from "./report/series.ts";
@@ -41,6 +41,9 @@ export const throughputBenchmark: Benchmark<ThroughputFlags> = {
   measure,
   pictures,
 };
+
+/** `juno bench all` saves its run with a process for each node under this name. */
+export const separateBenchmark: Benchmark<ThroughputFlags> = { ...throughputBenchmark, name: "separate" };
 
 async function measure(flags: ThroughputFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
@@ -171,15 +174,17 @@ function pictures(file: RunFile): Picture[] {
   ];
   if (!hasOriginalLoad(file)) return [picture(benchmark, setup, title, panels, 2)];
   const original = originalThroughput.filter((figure) => Number(figure.x) <= Math.max(...values));
-  const ours = line("throughput").points.map((point) => ({
+  // Equal names give each kind of batching one colour.
+  const byKind = (point: Point): Point => ({
     ...point,
-    series: `this Juno, ${point.series.replace(/ \(.*/, "")}`,
-  }));
-  const theirs = pointsOf(original).map((point) => ({ ...point, series: `${point.series} (${originalSetup})` }));
+    series: /\w+ batching/.exec(point.series)?.[0] ?? point.series,
+  });
+  const ours = line("throughput").points.map(byKind);
+  const theirs = pointsOf(original).map(byKind);
   const compared: Panel = {
     ...measured,
     ...singlePanel,
-    title: "Dashed: published for other hardware",
+    title: `Solid: this Juno. Dashed: the original Juno (${originalSetup})`,
     marks: [
       { kind: "line", dots: true, points: ours },
       { kind: "line", dots: true, dashed: true, points: theirs },

@@ -146,6 +146,7 @@ export const partNames = [
   "check",
   "against",
   "throughput",
+  "separate",
   "cores",
   "spread",
   "flood",
@@ -161,9 +162,9 @@ export const partNames = [
   "scaling",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The pages describe only this version. `throughput` covers `scaling`; `check` and `gas` are for developers. */
+/** The pages describe only this version. `throughput` covers `scaling`, and `spread` covers `cores`; `check` and `gas` are for developers. */
 export const publishedParts: readonly PartName[] = partNames.filter(
-  (name) => !["scaling", "against", "check", "gas"].includes(name),
+  (name) => !["scaling", "cores", "against", "check", "gas"].includes(name),
 );
 
 /** A list of some of these names, such as `a,c`. */

@@ -12,6 +12,7 @@ import type { Summary } from "./series.ts";
 export const pageOrder: readonly string[] = [
   "first",
   "throughput",
+  "separate",
   "cores",
   "spread",
   "flood",

@@ -30,11 +30,10 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   hosts: "How much do slow links cost?",
   spread: "How much do more cores help one node?",
   "spread-speed-up": "Speed-up of a node and the pool",
-  cores: "How much do more cores help each layout?",
-  "cores-cluster": "Speed-up of a cluster",
-  "cores-threads": "Which thread limits a node?",
+  "spread-threads": "Which thread limits a node?",
   throughput: "How does throughput change with cluster size?",
-  "throughput-costs": "Costs by cluster size",
+  separate: "Throughput by cluster size, with a process for each node",
+  "separate-costs": "Costs by cluster size",
   latency: "How does latency grow with throughput?",
   "latency-stages": "Where does a command's time go?",
   "latency-gateway": "How much latency does the gateway add?",
@@ -60,7 +59,6 @@ const captions: Readonly<Record<string, string>> = {
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
-  cores: { validator: validatorRates },
   spread: { validator: validatorRates },
   hosts: { elections, rates: (file) => hostRates(withoutLoneCommands(file)) },
   latency: { rates: latencyByRate },
@@ -76,7 +74,7 @@ const ownBlocks: Readonly<Record<string, Writers>> = {
   faults: {
     shares: (file) => variantTable(file, "fault", /^(share|time until the leader|longest wait of the censored)/),
   },
-  throughput: { original: nextToOriginal },
+  separate: { original: nextToOriginal },
   peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
 
@@ -102,7 +100,7 @@ export function writePages(folder: string): string[] {
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
   const file = readRun(run, folder);
   if (file === undefined) {
-    const verb = ["faults", "spread", "regions"].includes(run) ? `all --only ${run}` : run;
+    const verb = ["faults", "separate", "spread", "regions"].includes(run) ? `all --only ${run}` : run;
     if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
