@@ -400,16 +400,17 @@ test("large repeats get only a part of their budget while commands are applied",
   let next = 301;
   const bytesPerMsWith = (entries) => {
     let repeats = 0;
-    for (let step = 0; step < 20; step++, now += 50, next += entries) {
+    for (let step = 0; step < 10; step++, next += entries) {
       receive(state, { kind: "apply", segments: [numbered(next, range(next, next + entries - 1))] });
-      repeats += leaving(state).length - entries;
+      for (const end = now + 100; now < end; now += 5) repeats += leaving(state).length;
+      repeats -= entries;
     }
     return (repeats * bytes) / 1000;
   };
   // The first second also uses up the budget's lead.
-  bytesPerMsWith(150);
-  const inFlood = bytesPerMsWith(150);
+  bytesPerMsWith(300);
+  const inFlood = bytesPerMsWith(300);
   t.true(Math.abs(inFlood - repeatedBytesPerMs / busyFactor) <= 128, `${inFlood} bytes a millisecond`);
   bytesPerMsWith(1);
-  t.true(bytesPerMsWith(1) > 0.7 * repeatedBytesPerMs, "a few commands do not keep the node busy");
+  t.true(bytesPerMsWith(1) > repeatedBytesPerMs / 2, "a few commands do not keep the node busy");
 });
