@@ -26,8 +26,8 @@ export type LayoutChoice = { readonly layout: Layout; readonly reason: string };
 
 /** From this number of processors for each node on, a flood gains from actors that work at the same time. */
 const processorsForSpread = 2;
-/** A flooded node in `spread` takes about 300 MiB, since each thread has its own code and heap. The rest is for its state. */
-const mebibytesForSpread = 768;
+/** A flooded node in `spread` takes about 500 MiB, since each thread has its own code and heap. The rest is for its state. */
+export const mebibytesForSpread = 768;
 /** A node that lacks the memory for `spread` still gains from three threads, if it has this many processors. */
 const processorsForPacked = 3;
 /** A vote may wait for one sync of the disk: that is less than the clock's tick. */

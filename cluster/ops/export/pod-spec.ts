@@ -1,4 +1,5 @@
 /** What all pods have in common: the image, its rights, and a volume into which a member's files are copied at each start. */
+import { mebibytesForSpread } from "../../node/choose-layout.ts";
 import { containerUser, isLocalImage } from "./container.ts";
 
 export type Pod = {
@@ -89,7 +90,7 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
         ports: [{ name: "http", containerPort: httpPort }],
         livenessProbe: { ...probe("/livez"), failureThreshold: 6 },
         readinessProbe: probe("/readyz"),
-        resources: { requests: { cpu: "500m", memory: "512Mi" } },
+        resources: { requests: { cpu: "500m", memory: verb === "start" ? `${mebibytesForSpread}Mi` : "512Mi" } },
         securityContext,
         volumeMounts: [own, { name: "tmp", mountPath: "/tmp" }],
       },
