@@ -66,7 +66,7 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     only === undefined,
   );
   if (only === undefined && !flags.quick)
-    context.process.stderr.write("Estimated duration of all parts: about 100 minutes.\n");
+    context.process.stderr.write("Estimated duration of all parts: about two hours.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   for (const name of chosen) {

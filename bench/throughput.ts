@@ -184,6 +184,8 @@ function pictures(file: RunFile): Picture[] {
   const compared: Panel = {
     ...measured,
     ...singlePanel,
+    // Sizes that double would crowd the small clusters into a corner.
+    x: Math.max(...values) > 8 * Math.min(...values) ? { ...x, title: "nodes (logarithmic)", scale: "log" } : x,
     title: `Solid: this Juno. Dashed: the original Juno (${originalSetup})`,
     marks: [
       { kind: "line", dots: true, points: ours },

@@ -183,7 +183,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   },
   docs: {
     brief: "All published figures into one folder; continues after a benchmark fails",
-    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; about 100 minutes" }],
+    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows" }],
   },
 });
 

@@ -103,7 +103,11 @@ export function picture(
   columns: number = panels.length,
 ): Picture {
   const machine = machineLine(setup, heading.isPlaced);
-  const caption = { ...heading, machine: panels.some(hasWhiskers) ? `${machine} ${whiskersText}` : machine };
+  const caption = { ...heading, machine };
+  if (panels.some(hasWhiskers)) {
+    const line = `${machine} ${whiskersText}`.length <= lineCharactersMax ? "machine" : "load";
+    caption[line] = `${sentence(caption[line])} ${whiskersText}`;
+  }
   const spec = {
     $schema: "https://vega.github.io/schema/vega-lite/v6.json",
     title: captionTitle(caption),

@@ -10,7 +10,6 @@ import { loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { ofMetric, summarize } from "../../bench/report/series.ts";
-import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { madeUpRun, plannedOn } from "./made-up-cores.ts";
 
 test("the short run takes about five minutes on every machine, and goes from one core to all", (t) => {
@@ -120,7 +119,7 @@ test("a large machine's picture has logarithmic axes, each count, the ceiling an
 });
 
 test("two numbers of cores get bars, which name the layouts by their threads", async (t) => {
-  const { svg, texts } = await textsOf(mustHave(readRun(join(publishedFolder, "cores.json"))));
+  const { svg, texts } = await textsOf(mustHave(readRun(join(import.meta.dirname, "run-of-layouts.json"))));
   t.notRegex(svg, /"line mark"/);
   for (const text of ["one thread: 1 core", "three threads: 2 cores", "a thread for each actor: estimated ceiling"])
     t.true(texts.includes(text), text);

@@ -22,6 +22,8 @@ import { sampleRows, sampleRun } from "./sample-run.ts";
 
 const pngSignature = "89504e470d0a1a0a";
 
+const runOfLayouts = join(import.meta.dirname, "run-of-layouts.json");
+
 test("a picture has its labels, a mark for each median, a bar for each spread, and the setup", async (t) => {
   const file = sampleRun("throughput");
   const [drawn] = throughputBenchmark.pictures(file);
@@ -59,7 +61,7 @@ test("the original Juno is drawn only next to its own load", (t) => {
 });
 
 test("a cluster's speed-up is drawn apart from that of a node", (t) => {
-  const drawn = coresPictures(mustHave(readRun(join(publishedFolder, "cores.json"))));
+  const drawn = coresPictures(mustHave(readRun(runOfLayouts)));
   const withCluster = drawn.filter(({ spec }) => JSON.stringify(spec).includes("4 nodes, leader batching"));
   t.deepEqual(
     withCluster.map(({ name }) => name),
@@ -74,7 +76,7 @@ test("the README's pictures are single panels with load, machine and limit, and 
     spreadBenchmark,
     { name: "cores", pictures: coresPictures },
   ]) {
-    const run = mustHave(readRun(join(publishedFolder, `${name}.json`)));
+    const run = mustHave(readRun(name === "cores" ? runOfLayouts : join(publishedFolder, `${name}.json`)));
     const drawn = at(pictures(run), 0);
     t.is(Object(drawn.spec).concat.length, 1, name);
     const [load, machine, limit, warning] = Object(
