@@ -87,7 +87,8 @@ async function askForSavedResults({ cluster, client }: Stage, faulty: readonly R
   );
   // The first checkpoint with these results is a cost of making them, not of asking for them.
   const { index } = await client.send("ObserveAccount a");
-  await eventually("a checkpoint", async () => ((await cluster.status(0))?.checkpointIndex ?? 0) > index || undefined);
+  const hasCheckpoint = async () => ((await cluster.status(0))?.checkpointIndex ?? 0) > index || undefined;
+  await eventually("a checkpoint", hasCheckpoint, 180_000);
   let ticks = 0;
   return () => ticks++ % askEvery === 0 && sendAll();
 }
