@@ -108,10 +108,11 @@ function partsOf(
     ...(common.set ?? []).filter((text) => !text.startsWith("threads.layout=")),
     "threads.layout=spread",
   ];
-  // Nodes that share a process have the layout `single`.
-  const sharing = common.set?.some((text) => text.startsWith("threads.layout="))
-    ? {}
-    : ({ processes: "auto" } as const);
+  // A chosen layout needs a process for each node, and 64 of those need too much memory.
+  const hasLayout =
+    context.process.env.JUNO_THREADS_LAYOUT !== undefined ||
+    common.set?.some((text) => text.startsWith("threads.layout=")) === true;
+  const timed = { seconds: floodSeconds, runs };
   const continents = join(packageRoot, "examples", "regions", "continents.toml");
   return {
     peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
@@ -121,12 +122,10 @@ function partsOf(
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
-    throughput: part(
-      throughputBenchmark,
-      { ...demo, ...sharing },
-      { nodes: [4, 8, 16, 32, 64], seconds: floodSeconds, runs },
-    ),
-    separate: part(separateBenchmark, demo, { nodes: [4, 8, 12, 16, 20], seconds: floodSeconds, runs }),
+    throughput: hasLayout
+      ? part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] })
+      : part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] }),
+    separate: part(separateBenchmark, demo, { ...timed, nodes: [4, 8, 12, 16, 20] }),
     latency: part(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },
