@@ -116,7 +116,7 @@ function react(state: State, event: Event): Effect[] {
     case "committed":
       return [...onCommitted(state, event.certificate), ...relayNext(state)];
     case "applied":
-      countWork(state, event.spent);
+      countWork(state, event.index, event.spent);
       return [...removeApplied(state.backlog, state.pool, event.index, event.spent), ...propose(state)];
   }
 }

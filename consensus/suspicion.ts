@@ -41,9 +41,19 @@ export function watchLeader(state: State, lag: number): Effect[] {
   return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, lag)];
 }
 
-/** A thread that also applies commands gets its ticks between them, so `applierIsBehind` alone misses most of their work. */
-export function countWork({ role }: State, spent: readonly (readonly [ClientId, number])[]): void {
-  if (role.kind !== "leader") for (const [, micros] of spent) role.suspicion.recentEntries += micros / busyEntryMicros;
+/**
+ * A thread that also applies commands gets its ticks between them, so `applierIsBehind` alone misses most of their work. The entries up to
+ * `index` have counted at their commit, so only work beyond theirs is added.
+ */
+export function countWork(
+  { role, backlog }: State,
+  index: LogIndex,
+  spent: readonly (readonly [ClientId, number])[],
+): void {
+  if (role.kind === "leader") return;
+  const entries = Math.max(0, index + 1 - (backlog.committed[0]?.first ?? index + 1));
+  const micros = spent.reduce((sum, [, took]) => sum + took, 0);
+  role.suspicion.recentEntries += Math.max(0, micros / busyEntryMicros - entries);
 }
 
 /** Without a leader to relay them to, a witness shows a client's commands to all validators at once. */

@@ -185,6 +185,17 @@ test("a leader stays while few but expensive commands wait a second, though tick
   t.deepEqual([50, 50_000].map(asksAfterWork), [true, false]);
 });
 
+test("the work of ordinary entries does not make a cluster look busier than their number does", (t) => {
+  const countedWith = (micros) => {
+    const state = follower();
+    step(state, append(state, 1, 1, [1, 2, 3, 4]));
+    commit(state);
+    step(state, { kind: "applied", index: state.tail.base, spent: [[7, micros]] });
+    return state.role.suspicion.recentEntries;
+  };
+  t.deepEqual([0, 3000, 10_000].map(countedWith), [4, 4, 10]);
+});
+
 test("one long pause of a follower does not make it give up the leader", (t) => {
   const state = follower();
   step(state, append(state, 1, 1, [1]));
