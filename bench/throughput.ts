@@ -184,7 +184,7 @@ function pictures(file: RunFile): Picture[] {
   const compared: Panel = {
     ...measured,
     ...singlePanel,
-    // Sizes that double would crowd the small clusters into a corner.
+    // On a linear axis, the small clusters of a wide range would be too close to tell apart.
     x: Math.max(...values) > 8 * Math.min(...values) ? { ...x, title: "nodes (logarithmic)", scale: "log" } : x,
     title: `Solid: this Juno. Dashed: the original Juno (${originalSetup})`,
     marks: [
