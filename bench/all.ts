@@ -1,6 +1,6 @@
 /** `juno bench all`: every figure of docs/performance.md into one folder. */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
@@ -9,10 +9,12 @@ import { checkBenchmark } from "./check.ts";
 import { type CoresFlags, coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
-import { type PartName, publishedParts } from "./harness/flags.ts";
+import { type PartName, partNames, publishedParts } from "./harness/flags.ts";
 import { packageRoot } from "./harness/installation.ts";
 import { floodSeconds } from "./harness/measure-flood.ts";
+import { readNodeSettings } from "./harness/node-settings.ts";
 import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
+import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
@@ -20,6 +22,7 @@ import { latencyBenchmark, regionsBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
+import { publishedFolder } from "./report/write-pages.ts";
 import { scalingBenchmark } from "./scaling.ts";
 import { separateBenchmark, throughputBenchmark } from "./throughput.ts";
 
@@ -54,11 +57,25 @@ const coresWithShortPool: Benchmark<CoresFlags> = {
   },
 };
 
+/** The parts that run without `--only`. The pages do not show `cores`, but users' scripts read its file. */
+export function defaultParts(out: string | undefined, against: string | undefined): readonly PartName[] {
+  const isForPages = out !== undefined && resolve(out) === resolve(publishedFolder);
+  const measured = partNames.filter((name) => publishedParts.includes(name) || (name === "cores" && !isForPages));
+  return against === undefined ? measured : [...measured, "against"];
+}
+
+/** False if the settings need a process for each node. */
+export function mayShareProcesses(set: readonly string[], env: Context["process"]["env"]): boolean {
+  try {
+    return flawOfSharedRun({}, readNodeSettings(set, env)) === undefined;
+  } catch {
+    // Each part reports a wrong setting itself.
+    return false;
+  }
+}
+
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
-  const chosen: readonly PartName[] = only ?? [
-    ...publishedParts,
-    ...(against === undefined ? [] : ["against" as const]),
-  ];
+  const chosen: readonly PartName[] = only ?? defaultParts(flags.out, against);
   const parts = partsOf(
     context,
     { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) },
@@ -108,10 +125,6 @@ function partsOf(
     ...(common.set ?? []).filter((text) => !text.startsWith("threads.layout=")),
     "threads.layout=spread",
   ];
-  // A chosen layout needs a process for each node, and 64 of those need too much memory.
-  const hasLayout =
-    context.process.env.JUNO_THREADS_LAYOUT !== undefined ||
-    common.set?.some((text) => text.startsWith("threads.layout=")) === true;
   const timed = { seconds: floodSeconds, runs };
   const continents = join(packageRoot, "examples", "regions", "continents.toml");
   return {
@@ -122,9 +135,10 @@ function partsOf(
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
-    throughput: hasLayout
-      ? part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] })
-      : part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] }),
+    // 64 processes need too much memory.
+    throughput: mayShareProcesses(common.set ?? [], context.process.env)
+      ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] })
+      : part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] }),
     separate: part(separateBenchmark, demo, { ...timed, nodes: [4, 8, 12, 16, 20] }),
     latency: part(
       latencyBenchmark,
