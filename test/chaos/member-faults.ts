@@ -60,8 +60,9 @@ async function wasteTogether({ client, raw, others }: Stage): Promise<() => void
   };
 }
 
-/** Large results that a faulty client saves up: 20 MB. */
+/** Large results that a faulty client saves up, and their size together. */
 const savedCount = 2000;
+const savedBytes = 20e6;
 /** In ticks of the fault: ten seconds, so that no repeat within a minute is waste. */
 const askEvery = 500;
 
@@ -87,8 +88,13 @@ async function askForSavedResults({ cluster, client }: Stage, faulty: readonly R
   );
   // The first checkpoint with these results is a cost of making them, not of asking for them.
   const { index } = await client.send("ObserveAccount a");
-  const hasCheckpoint = async () => ((await cluster.status(0))?.checkpointIndex ?? 0) > index || undefined;
-  await eventually("a checkpoint", hasCheckpoint, 180_000);
+  const hasCheckpoint = async (): Promise<true | undefined> => {
+    const status = await cluster.status(0);
+    // After a checkpoint with most of the results, the next one is minutes away.
+    const hasMost = (status?.counters.store?.checkpointBytes ?? 0) > 0.75 * savedBytes * faulty.length;
+    return hasMost || (status?.checkpointIndex ?? 0) > index || undefined;
+  };
+  await eventually("a checkpoint", hasCheckpoint, 300_000);
   let ticks = 0;
   return () => ticks++ % askEvery === 0 && sendAll();
 }
