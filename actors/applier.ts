@@ -2,8 +2,8 @@
  * Applier: runs the committed commands on the state machine, in order, each request at most once.
  *
  * In    `apply`, `repeat` from consensus; `replay` and `apply` from log; `query`, `timeWanted` from receiver; `later`, `hashState`, `hashed`
- *       from its host; `drained` from its shell
- * Out   `results` to sender, for many clients together; `queryResponse` to sender and `queried` to receiver for each
+ *       from its host; `repeatsSigned` from sender; `drained` from its shell
+ * Out   `results` to sender, for many clients together, and `repeatsEnd` after large repeated ones; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress
  * Owns  the state machine, request windows, results, queries, checkpoints, the right edge of the outcome tree
  * Rule  docs/internals/requests.md, Clients, Validators as clients
@@ -14,7 +14,7 @@ import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
-import { answerLargeRepeats, answerRepeats, countApplied } from "./applier/answer-repeats.ts";
+import { answerLargeRepeats, answerRepeats, payForStep } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
@@ -40,6 +40,8 @@ export type Mail =
   /** From log, at the start of the node: entries applied and answered before the restart. */
   | { readonly kind: "replay"; readonly segments: readonly Segment[] }
   | { readonly kind: "repeat"; readonly requests: readonly RepeatedCommand[] }
+  /** From sender: its answer to `repeatsEnd`. */
+  | { readonly kind: "repeatsSigned" }
   /** From receiver; the signature is valid. */
   | { readonly kind: "query"; readonly query: Query }
   /** From receiver: it holds commands until the agreed time is fresh. */
@@ -75,7 +77,12 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
-    repeats: { payers: new Map(), large: createTurns(answerBytesMax), paidAt: Number.NEGATIVE_INFINITY, busyUntil: 0 },
+    repeats: {
+      payers: new Map(),
+      large: createTurns(answerBytesMax),
+      paidAt: Number.NEGATIVE_INFINITY,
+      step: undefined,
+    },
     appliedIndex,
   };
 }
@@ -83,10 +90,8 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
 export function receive(state: State, mail: Mail): readonly Post[] {
   switch (mail.kind) {
     case "apply": {
-      const before = state.appliedIndex;
       for (const segment of mail.segments) applySegment(state, segment);
       state.pace.appliedAt = state.io.now();
-      countApplied(state.repeats, state.appliedIndex - before, state.pace.appliedAt);
       spendOn(state.spent, undefined, state.pace.appliedAt);
       compare(state);
       // After a large batch, answers leave at once instead of when no more mail waits.
@@ -101,6 +106,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "repeat":
       return answerRepeats(state, mail.requests);
+    case "repeatsSigned":
+      payForStep(state.repeats, state.io.now());
+      return [];
     case "query":
       tally(state.counters, "queries");
       return addOrDropQuery(state, mail.query);
@@ -119,9 +127,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       compare(state);
       return [];
     case "drained": {
-      const repeatsWait = answerLargeRepeats(state);
-      const posts = [...answer(state), ...answerQueries(state)];
-      for (const wait of [repeatsWait, encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
+      const afterResults = answerLargeRepeats(state);
+      const posts = [...answer(state), ...afterResults, ...answerQueries(state)];
+      for (const wait of [encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
         if (wait !== undefined) state.io.later(wait);
       }
       return posts;

@@ -2,9 +2,9 @@
  * Sender: signs this node's messages and sends them.
  *
  * In    `send` and `configured` from consensus and, once durable, from log; `leader` from consensus; `results`,
- *       `queryResponse` from applier; `hints`, `answerMode` from receiver
+ *       `repeatsEnd`, `queryResponse` from applier; `hints`, `answerMode` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
- *       receiver, which has the clients' connections
+ *       receiver, which has the clients' connections; `repeatsSigned` to applier
  * Owns  the signing key, the outgoing links
  * Rule  docs/internals/consensus.md, Messages; `guard` below refuses to sign a vote for a lower term, or two votes in one term
  */
@@ -57,6 +57,8 @@ export type Mail =
   /** From consensus: the leader that this node follows or is. */
   | { readonly kind: "leader"; readonly leader: NodeId | undefined }
   | ({ readonly kind: "results" } & Answers)
+  /** From applier: it sends further large repeated results only when this mail is answered. */
+  | { readonly kind: "repeatsEnd" }
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
 
@@ -124,6 +126,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "results":
       return answer(state, mail);
+    case "repeatsEnd":
+      return [{ to: "applier", mail: { kind: "repeatsSigned" } }];
     case "queryResponse": {
       const { client, request, index, outcome } = mail;
       const { cluster, self: node } = state.config;

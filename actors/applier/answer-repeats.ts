@@ -15,6 +15,7 @@ import { type Post, tally } from "../mailbox.ts";
 import { costs, isPeerAccount } from "../receiver/accounts.ts";
 import type { State } from "./applier-state.ts";
 import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
+import { answerBytesMax } from "./results-kept.ts";
 
 /** Of a client's account. Window i has the requests that it has repeated more than i times; `waiting` names its large results in `large`. */
 type Payer = { readonly windows: readonly RequestWindow[]; readonly waiting: Set<string> };
@@ -24,19 +25,22 @@ export type Repeats = {
   readonly large: Turns<{ readonly repeated: RepeatedCommand; readonly bytes: number; readonly of: Payer }>;
   /** The time at which the budget has paid for all large results so far. */
   paidAt: number;
-  /** The time until which applied entries keep the node busy. */
-  busyUntil: number;
+  /** The large results that are on their way through the sender. */
+  step: { readonly startedAt: number; readonly bytes: number } | undefined;
 };
 
 /** So many repeats of a result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's retries. */
 export const usefulRepeatsMax = 6;
-/** The budget for large results, and how far ahead of it they may be. Each piece of mail costs a signature, so they leave in steps. */
+/** The budget for large results, and how far ahead of it they may be. */
 export const repeatedBytesPerMs = 8000;
 export const aheadMs = 500;
-const stepMs = 30;
-/** Commands come first. Each applied entry keeps the node busy for `entryMs`, and meanwhile the budget's rate is divided by `busyFactor`. */
-export const busyFactor = 8;
-const entryMs = 0.5;
+/**
+ * Commands come first, so steps take at most this part of the time. A step lasts longer on a busy machine, and then fewer follow.
+ * The rate of commands would be no measure of load, since it falls when repeats take the processors.
+ */
+export const repeatsTimePart: number = 1 / 8;
+/** The most that one step costs, so that expensive commands or a frozen node do not stop the steps for long. */
+export const stepCostMsMax = 1000;
 
 const keyOf = ({ client, request }: RepeatedCommand): string => `${client}/${request}`;
 
@@ -76,24 +80,39 @@ function addRepeat({ repeats, counters }: State, payer: number, repeated: Repeat
   return unmarked !== undefined;
 }
 
-export function countApplied(repeats: Repeats, entries: number, now: number): void {
-  repeats.busyUntil = Math.min(Math.max(repeats.busyUntil, now) + entries * entryMs, now + aheadMs);
+/** True if the next step of large results is due. Otherwise asks for `later` mail, unless nothing waits or the sender still has a step. */
+function isStepDue({ repeats, io }: State): boolean {
+  if (repeats.large.size === 0 || repeats.step !== undefined) return false;
+  const waitMs = repeats.paidAt - (io.now() + aheadMs);
+  if (waitMs > 0) io.later(Math.ceil(waitMs));
+  return waitMs <= 0;
 }
 
-/** Queues the large results that the budget allows now. Returns the milliseconds until further ones are due, if any wait. */
-export function answerLargeRepeats(state: State): number | undefined {
+/**
+ * Queues the next step of large results, if it is due. The returned mail must follow the results to the sender.
+ * Votes share the sender's mailbox, so it never gets a second step before it has signed the first.
+ */
+export function answerLargeRepeats(state: State): readonly Post[] {
+  if (!isStepDue(state)) return [];
   const { repeats, io } = state;
-  if (repeats.large.size === 0) return undefined;
-  const now = io.now();
-  const waitMs = repeats.paidAt - (now + aheadMs - stepMs);
-  if (waitMs > 0) return Math.ceil(waitMs);
-  const bytesPerMs = repeatedBytesPerMs / (now < repeats.busyUntil ? busyFactor : 1);
+  const startedAt = io.now();
+  let bytes = 0;
   for (let next = nextItem(repeats.large); next !== undefined; next = nextItem(repeats.large)) {
-    if (repeats.paidAt > now + aheadMs) return stepMs;
-    repeats.paidAt = Math.max(repeats.paidAt, now) + next.bytes / bytesPerMs;
+    if (bytes > 0 && bytes + next.bytes > answerBytesMax) break;
+    bytes += next.bytes;
     removeItem(repeats.large, next.bytes);
     next.of.waiting.delete(keyOf(next.repeated));
     repeatAnswer(state, next.repeated);
   }
-  return undefined;
+  repeats.step = { startedAt, bytes };
+  return [{ to: "sender", mail: { kind: "repeatsEnd" } }];
+}
+
+/** Charges the step that the sender has signed to the budget: its bytes or its time, whichever costs more. */
+export function payForStep(repeats: Repeats, now: number): void {
+  if (repeats.step === undefined) throw new Error("assert: the sender confirms each step once");
+  const { startedAt, bytes } = repeats.step;
+  const forTime = Math.min((now - startedAt) / repeatsTimePart, stepCostMsMax);
+  repeats.paidAt = Math.max(repeats.paidAt, startedAt) + Math.max(bytes / repeatedBytesPerMs, forTime);
+  repeats.step = undefined;
 }

@@ -1,5 +1,12 @@
 import test from "ava";
-import { aheadMs, busyFactor, repeatedBytesPerMs, usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
+import {
+  aheadMs,
+  repeatedBytesPerMs,
+  repeatsTimePart,
+  stepCostMsMax,
+  usefulRepeatsMax,
+} from "../../actors/applier/answer-repeats.ts";
+import { answerBytesMax } from "../../actors/applier/results-kept.ts";
 import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
@@ -76,6 +83,7 @@ function resultsIn(client: ClientId, results: Uint8Array): readonly Result[] {
 
 function lists(posts: readonly Post[]): { client: number; results: readonly Result[] }[] {
   return posts.flatMap(({ mail }) => {
+    if (mail.kind === "repeatsEnd") return [];
     if (mail.kind !== "results") throw new Error(`${mail.kind} is no results`);
     const { clients, ends, results } = mail;
     return clients.map((client, at) => ({
@@ -267,10 +275,13 @@ test("replayed commands are not answered again, but their results are kept", (t)
 });
 
 /** The clients' results that leave now, as "client/request". */
-function leaving(state: State): string[] {
-  return lists(receive(state, { kind: "drained" })).flatMap(({ client, results }) =>
-    results.map(({ request }) => `${client}/${request}`),
-  );
+function leaving(state: State, whileSigning = () => undefined): string[] {
+  const posts = receive(state, { kind: "drained" });
+  const left = lists(posts).flatMap(({ client, results }) => results.map(({ request }) => `${client}/${request}`));
+  if (!posts.some(({ mail }) => mail.kind === "repeatsEnd")) return left;
+  whileSigning();
+  receive(state, { kind: "repeatsSigned" });
+  return [...left, ...leaving(state, whileSigning)];
 }
 
 test("many repeats of a large result get one answer and are waste, and only a client gets them answered", (t) => {
@@ -375,7 +386,8 @@ test("all clients share one budget for large results in turns, and each result l
     now = dueAt;
     dueAt = undefined;
     left.push(...leaving(state));
-    t.true((left.length - 1) * bytes <= (now + aheadMs) * repeatedBytesPerMs, `${left.length} results after ${now} ms`);
+    const bytesMax = (now + aheadMs) * repeatedBytesPerMs + answerBytesMax;
+    t.true(left.length * bytes <= bytesMax, `${left.length} results after ${now} ms`);
   }
   t.deepEqual(
     left.toSorted(),
@@ -387,30 +399,55 @@ test("all clients share one budget for large results in turns, and each result l
   t.true(now <= (201 * bytes) / repeatedBytesPerMs);
 });
 
-test("large repeats get only a part of their budget while commands are applied", (t) => {
+const savedBytes = 64_000;
+
+/** An applier that has been asked for 300 saved results, and its clock. */
+function askedForSavedResults() {
   const { state } = applierAt();
-  const bytes = 64_000;
-  let now = 0;
-  state.io.now = () => now;
-  const saved = range(1, 300).map((request) => numbered(request, [request], new Uint8Array(bytes)));
+  const clock = { now: 0 };
+  state.io.now = () => clock.now;
+  const saved = range(1, 300).map((request) => numbered(request, [request], new Uint8Array(savedBytes)));
   receive(state, { kind: "apply", segments: saved });
   leaving(state);
   const requests = saved.map((segment) => ({ ...repeated(segment), payer: clientAccountId(7, true) }));
   receive(state, { kind: "repeat", requests });
-  let next = 301;
-  const bytesPerMsWith = (entries) => {
-    let repeats = 0;
-    for (let step = 0; step < 10; step++, next += entries) {
-      receive(state, { kind: "apply", segments: [numbered(next, range(next, next + entries - 1))] });
-      for (const end = now + 100; now < end; now += 5) repeats += leaving(state).length;
-      repeats -= entries;
-    }
-    return (repeats * bytes) / 1000;
+  return { state, clock };
+}
+
+test("a slow sender gets one step of large repeats at a time, and fresh results do not wait for it", (t) => {
+  const { state, clock } = askedForSavedResults();
+  const posts = receive(state, { kind: "drained" });
+  t.is(posts.at(-1).mail.kind, "repeatsEnd");
+  t.is(lists(posts).flatMap(({ results }) => results).length, Math.floor(answerBytesMax / savedBytes));
+  clock.now += 60_000;
+  receive(state, { kind: "apply", segments: [numbered(301, [301])] });
+  t.deepEqual(leaving(state), ["7/301"]);
+  receive(state, { kind: "repeatsSigned" });
+  t.not(leaving(state).length, 0, "a long pause costs no further wait");
+});
+
+test("large repeats take a fixed part of the time on a slow machine, even if no command gets through", (t) => {
+  for (const stepMs of [10, 40, 100]) {
+    const { state, clock } = askedForSavedResults();
+    let spentMs = 0;
+    const sign = () => {
+      clock.now += stepMs;
+      spentMs += stepMs;
+    };
+    for (; clock.now < 4000; clock.now++) leaving(state, sign);
+    const allowedMs = (clock.now + aheadMs) * repeatsTimePart;
+    t.true(Math.abs(spentMs - allowedMs) <= stepMs, `${spentMs} of ${clock.now} ms in steps of ${stepMs} ms`);
+  }
+});
+
+test("large repeats go on even if each step waits for expensive commands", (t) => {
+  const { state, clock } = askedForSavedResults();
+  const stepMs = 900;
+  let steps = 0;
+  const sign = () => {
+    clock.now += stepMs;
+    steps++;
   };
-  // The first second also uses up the budget's lead.
-  bytesPerMsWith(300);
-  const inFlood = bytesPerMsWith(300);
-  t.true(Math.abs(inFlood - repeatedBytesPerMs / busyFactor) <= 128, `${inFlood} bytes a millisecond`);
-  bytesPerMsWith(1);
-  t.true(bytesPerMsWith(1) > repeatedBytesPerMs / 2, "a few commands do not keep the node busy");
+  for (; clock.now < 20 * stepCostMsMax; clock.now++) leaving(state, sign);
+  t.true(steps >= 20, `${steps} steps`);
 });
