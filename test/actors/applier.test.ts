@@ -406,7 +406,8 @@ function askedForSavedResults() {
   const { state } = applierAt();
   const clock = { now: 0 };
   state.io.now = () => clock.now;
-  const saved = range(1, 300).map((request) => numbered(request, [request], new Uint8Array(savedBytes)));
+  state.io.machine.apply = () => new Uint8Array(savedBytes);
+  const saved = range(1, 300).map((request) => numbered(request, [request]));
   receive(state, { kind: "apply", segments: saved });
   leaving(state);
   const requests = saved.map((segment) => ({ ...repeated(segment), payer: clientAccountId(7, true) }));
