@@ -14,7 +14,7 @@ import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
-import { answerLargeRepeats, answerRepeats, payForStep } from "./applier/answer-repeats.ts";
+import { answerLargeRepeats, answerRepeats, excuseCommands, payForStep } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
@@ -90,8 +90,10 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
 export function receive(state: State, mail: Mail): readonly Post[] {
   switch (mail.kind) {
     case "apply": {
+      const startedAt = state.io.now();
       for (const segment of mail.segments) applySegment(state, segment);
       state.pace.appliedAt = state.io.now();
+      excuseCommands(state.repeats, state.pace.appliedAt - startedAt);
       spendOn(state.spent, undefined, state.pace.appliedAt);
       compare(state);
       // After a large batch, answers leave at once instead of when no more mail waits.

@@ -25,8 +25,8 @@ export type Repeats = {
   readonly large: Turns<{ readonly repeated: RepeatedCommand; readonly bytes: number; readonly of: Payer }>;
   /** The time at which the budget has paid for all large results so far. */
   paidAt: number;
-  /** The large results that are on their way through the sender. */
-  step: { readonly startedAt: number; readonly bytes: number } | undefined;
+  /** The large results that are on their way through the sender, and the time that commands have taken meanwhile. */
+  step: { readonly startedAt: number; readonly bytes: number; commandsMs: number } | undefined;
 };
 
 /** So many repeats of a result are no waste: a node that was frozen for a minute reads as many rounds of an honest client's retries. */
@@ -35,11 +35,11 @@ export const usefulRepeatsMax = 6;
 export const repeatedBytesPerMs = 8000;
 export const aheadMs = 500;
 /**
- * Commands come first, so steps take at most this part of the time. A step lasts longer on a busy machine, and then fewer follow.
+ * Commands come first, so steps get this part of the time. A step lasts longer on a busy machine, and then fewer follow.
  * The rate of commands would be no measure of load, since it falls when repeats take the processors.
  */
 export const repeatsTimePart: number = 1 / 8;
-/** The most that one step costs, so that expensive commands or a frozen node do not stop the steps for long. */
+/** The most that one step costs, so that a pause of this node does not stop the steps for long. */
 export const stepCostMsMax = 1000;
 
 const keyOf = ({ client, request }: RepeatedCommand): string => `${client}/${request}`;
@@ -104,15 +104,20 @@ export function answerLargeRepeats(state: State): readonly Post[] {
     next.of.waiting.delete(keyOf(next.repeated));
     repeatAnswer(state, next.repeated);
   }
-  repeats.step = { startedAt, bytes };
+  repeats.step = { startedAt, bytes, commandsMs: 0 };
   return [{ to: "sender", mail: { kind: "repeatsEnd" } }];
+}
+
+/** The sender's answer waits behind commands. If their time counted, one client with slow commands would delay all lost results. */
+export function excuseCommands({ step }: Repeats, ms: number): void {
+  if (step !== undefined) step.commandsMs += ms;
 }
 
 /** Charges the step that the sender has signed to the budget: its bytes or its time, whichever costs more. */
 export function payForStep(repeats: Repeats, now: number): void {
   if (repeats.step === undefined) throw new Error("assert: the sender confirms each step once");
-  const { startedAt, bytes } = repeats.step;
-  const forTime = Math.min((now - startedAt) / repeatsTimePart, stepCostMsMax);
+  const { startedAt, bytes, commandsMs } = repeats.step;
+  const forTime = Math.min((now - startedAt - commandsMs) / repeatsTimePart, stepCostMsMax);
   repeats.paidAt = Math.max(repeats.paidAt, startedAt) + Math.max(bytes / repeatedBytesPerMs, forTime);
   repeats.step = undefined;
 }

@@ -441,7 +441,7 @@ test("large repeats take a fixed part of the time on a slow machine, even if no 
   }
 });
 
-test("large repeats go on even if each step waits for expensive commands", (t) => {
+test("large repeats go on even if each step takes very long", (t) => {
   const { state, clock } = askedForSavedResults();
   const stepMs = 900;
   let steps = 0;
@@ -451,4 +451,15 @@ test("large repeats go on even if each step waits for expensive commands", (t) =
   };
   for (; clock.now < 20 * stepCostMsMax; clock.now++) leaving(state, sign);
   t.true(steps >= 20, `${steps} steps`);
+});
+
+test("the time of slow commands does not count against large repeats", (t) => {
+  const { state, clock } = askedForSavedResults();
+  state.io.machine.apply = () => {
+    clock.now += 100;
+    return new Uint8Array(1);
+  };
+  let next = 301;
+  const left = leaving(state, () => receive(state, { kind: "apply", segments: [numbered(next, [next++])] }));
+  t.is(left.filter((name) => Number(name.slice(2)) <= 300).length, 300);
 });
