@@ -71,6 +71,8 @@ export type State = {
   /** How often in a row the node at each address has said that it belongs to another cluster. */
   readonly notices: Map<NodeId, number>;
   tickedAt: number | undefined;
+  /** Too few connections for an agreement were left while requests were under way. */
+  isCutOff: boolean;
   /** From the first connection until the others have had their time. */
   grace: "unbegun" | number | "over";
   /** Commands that were sent again. */
@@ -118,6 +120,7 @@ export function createState(config: Config): State {
     logPrefix: signedPrefix("logResponse", config.cluster),
     notices: new Map(),
     tickedAt: undefined,
+    isCutOff: false,
     grace: "unbegun",
     repeated: 0,
   };

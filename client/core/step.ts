@@ -127,6 +127,7 @@ function onOpened(state: State, node: NodeId, now: number): void {
   if (state.grace === "unbegun") state.grace = now + graceMs;
   if (pump.signing !== undefined) addNumberSource(pump.signing.numbering, node, now);
   repeatTo(state, node);
+  if (state.isCutOff && preference.connected.size >= preference.needed) endCutOff(state);
   if (queries !== undefined) askNewcomer(queries, node);
   if (poller !== undefined) addNode(poller, node, now);
   resumePump(pump, now);
@@ -136,6 +137,7 @@ function onClosed(state: State, node: NodeId, now: number): void {
   const { preference, retry, poller } = state;
   if (node === preference.chosen) repeatAll(retry);
   removeConnected(preference, node);
+  if (preference.connected.size < preference.needed && state.pending.requests.size > 0) state.isCutOff = true;
   askSpareAgain(state, "missing", now);
   if (poller !== undefined) removeNode(poller, node, now);
 }
@@ -268,9 +270,17 @@ function askForLength({ length: { asked }, pump, emit }: State, node: NodeId): v
 
 /** Requests under way may have been lost with this validator's last connection, or with its last process. */
 function repeatTo(state: State, node: NodeId): void {
-  const { requests, bytes } = state.pending;
-  if (requests.size <= greetingRequestsMax && bytes <= state.config.limits.chunkBytesMax)
-    repeatRequests(state.pump, [...requests.keys()], [node]);
+  if (fitsGreeting(state)) repeatRequests(state.pump, [...state.pending.requests.keys()], [node]);
+}
+
+function fitsGreeting({ pending: { requests, bytes }, config }: State): boolean {
+  return requests.size <= greetingRequestsMax && bytes <= config.limits.chunkBytesMax;
+}
+
+/** Repeats during the outage could not lead to an agreement, so a large job would otherwise wait for a whole silence. */
+function endCutOff(state: State): void {
+  state.isCutOff = false;
+  if (!fitsGreeting(state)) repeatAll(state.retry);
 }
 
 function survey({ poller }: State, withinMs: number, now: number): void {

@@ -4,15 +4,18 @@ import { repeatedBytesPerMs } from "../../actors/applier/answer-repeats.ts";
 import { limitsDefault } from "../../client/client.ts";
 import fc from "../properties.ts";
 import { cases } from "../search-size.ts";
-import { connect, sendWishes } from "./client.ts";
+import { connect, disconnect, sendWishes } from "./client.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 
 const text = (command) => new TextEncoder().encode(command);
 /** Each account adds about so much to the result of `ObserveAccounts`. */
 const accountBytes = 64;
 
-/** Nodes' answers are lost for `lossMs`. Returns the bytes of all results, and the time from then until clients have them. */
-function recover({ clients, accounts, megabytes, lossMs, isClosed, seed }) {
+/**
+ * Nodes' answers are lost for `lossMs`, and closed connections stay down for `downMs` more. Returns the bytes of all results, and the
+ * time from then until clients have them.
+ */
+function recover({ clients, accounts, megabytes, lossMs, isClosed, downMs = 0, seed }) {
   const cluster = createClosedLoopCluster(clients, () => 0.012, { seed });
   const names = Array.from({ length: accounts }, (_, at) => text(`CreateAccount ${"a".repeat(56)}${at}`));
   const isDone = () => cluster.clients.every((_, client) => cluster.open(client) === 0);
@@ -37,9 +40,14 @@ function recover({ clients, accounts, megabytes, lossMs, isClosed, seed }) {
     );
   }
   cluster.until(() => cluster.now() >= endAt, 60_000);
+  const backAt = endAt + (isClosed ? downMs : 0);
+  if (backAt > endAt) {
+    for (const client of cluster.clients) for (const { id } of cluster.nodes) disconnect(client, id);
+    cluster.until(() => cluster.now() >= backAt, 60_000);
+  }
   if (isClosed) for (const client of cluster.clients) for (const { id } of cluster.nodes) connect(client, id);
   cluster.until(isDone, 120_000);
-  return { bytes, ms: cluster.now() - endAt };
+  return { bytes, ms: cluster.now() - backAt };
 }
 
 test("lost results of any size return after one silence, and the time that their bytes take", (t) => {
@@ -49,6 +57,7 @@ test("lost results of any size return after one silence, and the time that their
     megabytes: fc.integer({ min: 1, max: 8 }),
     lossMs: fc.integer({ min: 500, max: 5000 }),
     isClosed: fc.boolean(),
+    downMs: fc.constantFrom(0, 200, 3000),
     seed: fc.integer({ min: 1, max: 1000 }),
   });
   const isQuick = fc.property(losses, (loss) => {
@@ -59,6 +68,7 @@ test("lost results of any size return after one silence, and the time that their
   const examples = [
     [{ clients: 16, accounts: 256, megabytes: 8, lossMs: 1000, isClosed: true, seed: 1 }],
     [{ clients: 1, accounts: 150, megabytes: 8, lossMs: 1000, isClosed: true, seed: 1 }],
+    [{ clients: 1, accounts: 20, megabytes: 1, lossMs: 1000, isClosed: true, downMs: 300, seed: 1 }],
     [{ clients: 4, accounts: 256, megabytes: 3, lossMs: 3000, isClosed: false, seed: 1 }],
   ];
   t.notThrows(() => fc.assert(isQuick, { numRuns: examples.length + cases(3), examples, endOnFailure: true }));
