@@ -51,13 +51,13 @@ export function createPace(): Pace {
 const sliceMs = 1;
 const slicePieces = 16;
 /**
- * While commands arrive, encoding rests this many times as long as it has worked. All nodes of a machine encode a
+ * While commands arrive, encoding and hashing rest this many times as long as they have worked. All nodes of a machine make a
  * checkpoint at the same time, and would otherwise keep its processors busy.
  */
 const restFactor = 4;
 const restMsMax = 25;
-/** Commands arrive if an entry was applied this recently. */
-const recentMs = 50;
+/** Commands arrive if an entry was applied this recently. On a saturated machine, batches are hundreds of milliseconds apart. */
+const recentMs = 500;
 /** Time to wait for the disk before looking again. */
 const busyMs = 10;
 
@@ -78,8 +78,12 @@ export function encode(state: State): void {
     if (!encodeNext(state)) break;
     endedAt = io.now();
   }
-  const rest = endedAt < pace.appliedAt + recentMs ? restFactor * (endedAt - startedAt) : 0;
-  pace.restUntil = endedAt + Math.min(rest, restMsMax);
+  pace.restUntil = endedAt + restMs(pace, endedAt - startedAt, endedAt);
+}
+
+/** The pause after a slice of work on a checkpoint, which ends now. */
+export function restMs({ appliedAt }: Pace, workedMs: number, now: number): number {
+  return now < appliedAt + recentMs ? Math.min(restFactor * workedMs, restMsMax) : 0;
 }
 
 /** Returns false if there is nothing to do now. */

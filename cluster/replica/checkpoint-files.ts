@@ -8,6 +8,7 @@ import {
   type CheckpointWriter,
   createCheckpointWriter,
   fileOfIndex,
+  type Rest,
   readCheckpointIndex,
   removeUnfinished,
 } from "../../ledger/snapshots/checkpoint-file.ts";
@@ -36,6 +37,7 @@ export function createCheckpointFiles(
   path: string,
   hashed: (index: number, hash: Uint8Array, plainHash: Uint8Array) => void,
   warn: (text: string) => void,
+  rest?: Rest,
 ): CheckpointFiles {
   let newest: CheckpointWriter | undefined;
   /** The last writer that has ended, with or without a hash. */
@@ -46,7 +48,7 @@ export function createCheckpointFiles(
   return {
     begin: (index) => {
       void newest?.discard();
-      const writer = createCheckpointWriter(path, snapshotFormat, index);
+      const writer = createCheckpointWriter(path, snapshotFormat, index, rest);
       newest = writer;
       return {
         write: writer.write,

@@ -4,6 +4,7 @@ import { copyFileSync, existsSync } from "node:fs";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
+import { restMs } from "../../actors/applier/encode-state.ts";
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
@@ -106,6 +107,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
       checkpointFile,
       (index, hash, plainHash) => shell.deliver({ kind: "hashed", index, hash, plainHash }),
       warn,
+      (workedMs) => restMs(runningIn(progress).state.pace, workedMs, performance.now()),
     ),
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),

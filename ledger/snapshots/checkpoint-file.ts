@@ -11,6 +11,7 @@ import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import { type Checked, sameBytes } from "../../wire/types.ts";
 
@@ -49,8 +50,11 @@ export type CheckpointWriter = {
   readonly discard: () => Promise<void>;
 };
 
+/** Returns the milliseconds to wait after hashing for `workedMs`, so that commands come first. */
+export type Rest = (workedMs: number) => number;
+
 /** Starts writing a new checkpoint under a temporary name next to `path`. */
-export function createCheckpointWriter(path: string, format: number, index: number): CheckpointWriter {
+export function createCheckpointWriter(path: string, format: number, index: number, rest?: Rest): CheckpointWriter {
   const name = fileOfIndex(path, index);
   let pieces: Uint8Array[] = [];
   let gathered = 0;
@@ -96,7 +100,7 @@ export function createCheckpointWriter(path: string, format: number, index: numb
       flush();
       const file = await last;
       await writeAll(file, start, headBytes);
-      const content = await hashesOf(file, size - headBytes);
+      const content = await hashesOf(file, size - headBytes, rest);
       await writeAll(file, headOf(format, content.hash), 0);
       return content;
     },
@@ -138,18 +142,23 @@ export function headOf(format: number, hash: Uint8Array): Uint8Array {
 }
 
 /** Hashes the content piece by piece, since other work of this thread waits meanwhile. */
-export async function hashesOf(file: FileHandle, length: number): Promise<Content> {
+export async function hashesOf(file: FileHandle, length: number, rest?: Rest): Promise<Content> {
   const whole = createHash("sha256");
   const chunkHashes = new Uint8Array(32 * Math.ceil(length / chunkBytesMax));
   const piece = new Uint8Array(hashedBytes);
   let chunk = createHash("sha256");
+  let restMs = 0;
   for (let at = 0; at < length; ) {
-    const { bytesRead } = await file.read(piece, 0, Math.min(hashedBytes, length - at), headBytes + at);
+    const reading = file.read(piece, 0, Math.min(hashedBytes, length - at), headBytes + at);
+    // Both at once, since each wait may last as long as a batch of expensive commands.
+    const [{ bytesRead }] = await Promise.all([reading, restMs > 0 && sleep(restMs)]);
     // Short reads do not happen in files, except at their ends.
     if (bytesRead < Math.min(hashedBytes, length - at)) throw new Error("the file is shorter than what was written");
     const bytes = piece.subarray(0, bytesRead);
+    const startedAt = performance.now();
     whole.update(bytes);
     chunk.update(bytes);
+    restMs = rest?.(performance.now() - startedAt) ?? 0;
     at += bytesRead;
     if (at % chunkBytesMax !== 0 && at < length) continue;
     chunkHashes.set(chunk.digest(), 32 * (Math.ceil(at / chunkBytesMax) - 1));

@@ -226,7 +226,9 @@ test("encoding works for a millisecond at a time, and rests for four while comma
   t.deepEqual([piecesOfLater(), piecesOfLater()], [4, 0]);
   now += 4;
   t.deepEqual([piecesOfLater(), piecesOfLater()], [4, 0]);
-  now += 50;
+  now += 300;
+  t.deepEqual([piecesOfLater(), piecesOfLater()], [4, 0], "a slow flood has long gaps between its batches");
+  now += 200;
   t.deepEqual([piecesOfLater(), piecesOfLater()], [4, 4]);
 });
 

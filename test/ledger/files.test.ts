@@ -98,6 +98,23 @@ async function write(path: string, bytes: Uint8Array, index = 7): Promise<Conten
 
 const read = (path: string, format = 1) => readCheckpoint(path, format, ({ length, read }) => read(0, length));
 
+test("hashing a checkpoint rests between its pieces, and gives the same hashes", async (t) => {
+  const path = join(folderFor(t), "checkpoint");
+  const restMs = 20;
+  const askedAt: number[] = [];
+  const writer = createCheckpointWriter(path, 1, 8, () => {
+    askedAt.push(performance.now());
+    return restMs;
+  });
+  writer.write(state);
+  const content = await writer.end(state.subarray(0, 50));
+  await writer.discard();
+  t.deepEqual(content, await write(path, state));
+  t.true(askedAt.length >= 10);
+  // A timer counts from the start of the event loop's turn, so single waits can be shorter.
+  t.true(askedAt.at(-1) - askedAt[0] >= ((askedAt.length - 1) * restMs) / 2);
+});
+
 test("the last checkpoint is read; without a file there is none", async (t) => {
   const path = join(folderFor(t), "checkpoint");
   t.deepEqual(read(path), { ok: true, value: undefined });
