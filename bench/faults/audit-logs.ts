@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { stateFaults } from "../../cluster/http/readiness.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { contradictions } from "../../cluster/status/status-table.ts";
+import { contradictions } from "../../cluster/status/status-warnings.ts";
 import { type BenchCluster, mustHave } from "../harness/bench-cluster.ts";
 import type { Logged } from "../harness/machine.ts";
 import { unlessAborted } from "../harness/unless-aborted.ts";

@@ -1,16 +1,9 @@
 /** The status of a cluster's nodes as a table for people. */
 
-import { stripVTControlCharacters } from "node:util";
-import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
-import { juno } from "../../config/juno-command.ts";
-import { newestRules } from "../../hopper/ir/rules.ts";
-import { stateFaults } from "../http/readiness.ts";
-import { expiryWarning } from "../tls/expiry.ts";
-import { clockWarning } from "./clock-warning.ts";
 import type { NodeStatus } from "./node-status.ts";
-import { sharedProcessLines } from "./shared-process-lines.ts";
-import { showBytes } from "./show-bytes.ts";
-import { adviceOnSlowness } from "./slowness.ts";
+import { printable } from "./printable.ts";
+import { showDuration } from "./show-duration.ts";
+import { statusWarnings } from "./status-warnings.ts";
 
 export type StatusRow = {
   readonly name: string;
@@ -64,7 +57,7 @@ const columns: readonly Column[] = [
     right: true,
     cell: (_, { peers }) => `${peers.filter((it) => it.connected).length}/${peers.length}`,
   },
-  { title: "UP", rank: 6, right: true, cell: (_, { uptimeMs }) => duration(uptimeMs) },
+  { title: "UP", rank: 6, right: true, cell: (_, { uptimeMs }) => showDuration(uptimeMs) },
   {
     title: "RESTARTS",
     rank: 2,
@@ -102,17 +95,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
       .trimEnd();
   const titles = paint(line(columns.map(({ title }) => title)), "bold");
   const body = rows.map((row, i) => paint(line(cells[i] ?? []), colourOf(row)));
-  const further = [
-    ...sharedProcessLines(rows),
-    ...configurations(rows),
-    ...keptResults(rows),
-    ...quotas(rows).map((text) => (text.startsWith("WARNING") ? paint(text, "yellow") : text)),
-    ...[...certificates(rows), ...clocks(rows), ...handOvers(rows)].map((text) => paint(text, "yellow")),
-    ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
-    ...[...contradictions(rows), ...faults(rows), ...departures(rows), ...laggards(rows)].map((text) =>
-      paint(text, "red"),
-    ),
-  ];
+  const further = statusWarnings(rows).map(({ text, colour }) => paint(text, colour));
   return [titles, ...body, ...further].join("\n");
 }
 
@@ -141,11 +124,6 @@ function cellOf(column: Column, row: StatusRow, highest: number): string {
   if (column.title === "ROLE") return printable(row.note ?? "no answer");
   if (row.last !== undefined && lasting.has(column.title)) return printable(column.cell(row, row.last, highest));
   return column.title === "RESTARTS" && row.restarts !== undefined ? String(row.restarts) : "-";
-}
-
-/** Names and hashes come from another process, and must not control the terminal. */
-function printable(text: string): string {
-  return stripVTControlCharacters(text).replace(/\p{Cc}/gu, "");
 }
 
 /** The columns in which any row says something. */
@@ -184,159 +162,9 @@ function painted(text: string, colour: keyof typeof sgr | undefined): string {
   return colour === undefined ? text : `\u001b[${sgr[colour]}m${text}\u001b[0m`;
 }
 
-/** An idle cluster's nodes hear each other several times a second. */
-const silentMsMin = 3_000;
-
-/** A line for each node that others have not heard: a broken network may do this without closing connections. */
-function silences(rows: readonly StatusRow[]): string[] {
-  const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
-  const silent = known.flatMap(({ name, peers }) =>
-    peers.flatMap(({ id, silentMs = 0 }) => (silentMs < silentMsMin ? [] : [{ id, silentMs, by: name }])),
-  );
-  return [...Map.groupBy(silent, ({ id }) => id)].map(([id, all]) => {
-    const name = known.find((it) => it.id === id)?.name ?? `node ${id}`;
-    const since = duration(Math.min(...all.map(({ silentMs }) => silentMs)));
-    return `${printable(name)} not heard for ${since} by ${all.map(({ by }) => printable(by)).join(", ")}`;
-  });
-}
-
-/** The newest configuration that a node reports, unless the cluster began with it; read-only mode; old rules. */
-function configurations(rows: readonly StatusRow[]): string[] {
-  const known = rows.flatMap(({ status }) => (status?.configurationIndex === undefined ? [] : [status]));
-  const newest = known.sort((a, b) => (b.configurationIndex ?? 0) - (a.configurationIndex ?? 0))[0];
-  if (newest === undefined) return [];
-  const { configurationIndex = 0, readOnly = "", rules = newestRules } = newest;
-  const risk = rules < 3 ? "assets in contracts are not safe" : "the ledger has known faults (SECURITY.md)";
-  const oldRules = `WARNING: under rules ${rules}, ${risk}. Next: ${juno} rules ${newestRules}`;
-  return [
-    ...(configurationIndex <= 1 ? [] : [`configuration of entry ${configurationIndex}`]),
-    ...(readOnly === "" ? [] : [`READ-ONLY: ${printable(readOnly)}`]),
-    ...(rules < newestRules ? [oldRules] : []),
-  ];
-}
-
-function certificates(rows: readonly StatusRow[]): string[] {
-  return rows.flatMap(({ name, status }) => {
-    const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
-    return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
-  });
-}
-
-function clocks(rows: readonly StatusRow[]): string[] {
-  return rows.flatMap(({ name, status }) =>
-    status?.clockAheadMs === undefined ? [] : [`WARNING: ${printable(name)}: ${clockWarning(status.clockAheadMs)}`],
-  );
-}
-
-/** One or two may have replaced a slow leader. */
-const handOversAdvised = 3;
-
-function handOvers(rows: readonly StatusRow[]): string[] {
-  const count = Math.max(0, ...rows.map(({ status }) => status?.recentHandOvers ?? 0));
-  if (count < handOversAdvised) return [];
-  return [
-    `WARNING: late commands have changed the leader ${count} times in the last minutes`,
-    printable(adviceOnSlowness(rows.map(({ status }) => status).filter((status) => status !== undefined))),
-  ];
-}
-
-/** Shown from the size on at which results go to a file that no listing of the data folder has. */
-function keptResults(rows: readonly StatusRow[]): string[] {
-  const most = (name: string): number => Math.max(0, ...rows.map(({ status }) => status?.counters.store?.[name] ?? 0));
-  const bytes = most("keptResultsBytes");
-  if (bytes < resultsMemoryMax) return [];
-  return [
-    `results kept for repeated requests take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
-  ];
-}
-
-/** The same share as in the alert JunoQuotaNearlyUsed. */
-const quotaWarned = 0.8;
-const quotaShown = 0.01;
-
-/** A warning for each client near its quota, or else the client that is closest to it, unless it is far away. */
-function quotas(rows: readonly StatusRow[]): string[] {
-  const [newest] = rows.flatMap(({ status }) => status ?? []).sort((a, b) => b.appliedIndex - a.appliedIndex);
-  return (newest?.quotas ?? []).flatMap(({ client, usedBytes, quotaBytes }, place) => {
-    const use = printable(`client ${client} uses ${showBytes(usedBytes)} of its quota of ${showBytes(quotaBytes)}`);
-    if (usedBytes > quotaWarned * quotaBytes) return `WARNING: ${use}. See: ${juno} quota`;
-    return place === 0 && usedBytes >= quotaShown * quotaBytes ? use : [];
-  });
-}
-
-/** Nodes that have not applied entries which were committed seconds ago. */
-function laggards(rows: readonly StatusRow[]): string[] {
-  return rows.flatMap(({ status }) => {
-    if (status?.catchUp?.isBehind !== true) return [];
-    const { name, appliedIndex, commitIndex } = status;
-    const { stage, knownIndex } = status.catchUp;
-    const progress = `at index ${appliedIndex} of ${knownIndex ?? commitIndex}, fetched up to ${commitIndex}`;
-    return [printable(`${name} is behind: ${progress} (${stage})`)];
-  });
-}
-
-function faults(rows: readonly StatusRow[]): string[] {
-  return rows.flatMap(({ name, status }) =>
-    status === undefined ? [] : stateFaults(status).map(({ detail }) => printable(`${name}: ${detail}`)),
-  );
-}
-
-/** Why a node has left the others. */
-function departures(rows: readonly StatusRow[]): string[] {
-  return rows.flatMap(({ status }) => {
-    if (status?.left === undefined) return [];
-    const { index, ownHash, agreedHash, dump } = status.left;
-    const hashes = ownHash === "" ? "" : ` (${ownHash.slice(0, 8)}, agreed on: ${agreedHash.slice(0, 8)})`;
-    const kept = dump === "" ? "" : `, kept in ${dump}`;
-    const text = `${status.name} HAS LEFT: its state diverged at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then ${juno} rejoin`;
-    return [printable(text)];
-  });
-}
-
-/** A warning if the oldest entries are in no node's log: then only archives have them. */
-function prunings(rows: readonly StatusRow[]): string[] {
-  const serving = rows.flatMap(({ status }) => (status === undefined || status.left !== undefined ? [] : [status]));
-  const first = Math.min(...serving.map(({ logFrom = 1 }) => logFrom));
-  if (first === 1 || first === Number.POSITIVE_INFINITY) return [];
-  return [
-    `no node has the whole log: entries up to ${first - 1} are only in archives or a predecessor's ledger, so keep these`,
-  ];
-}
-
-/** Nodes with different hashes at the same index, which a ledger must never have. */
-export function contradictions(rows: readonly StatusRow[]): string[] {
-  const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
-  return [
-    ...differences("logs", known, (it) => [it.commitIndex, it.logHash]),
-    ...differences("states", known, (it) => [it.appliedIndex, it.stateHash]),
-  ];
-}
-
-function differences(
-  what: string,
-  known: readonly NodeStatus[],
-  pointOf: (status: NodeStatus) => readonly [number, string],
-): string[] {
-  // A brief status has no hash of the state.
-  const hashed = known.filter((it) => pointOf(it)[1] !== "");
-  return [...Map.groupBy(hashed, (it) => pointOf(it)[0])]
-    .filter(([, group]) => new Set(group.map((it) => pointOf(it)[1])).size > 1)
-    .map(([index, group]) => {
-      const hashes = group.map((it) => `${printable(it.name)} ${printable(pointOf(it)[1].slice(0, 8))}`);
-      return `DIFFERENT ${what.toUpperCase()} at index ${index}: ${hashes.join(", ")}`;
-    });
-}
-
 function fullest(mailboxes: NodeStatus["mailboxes"]): string {
   const shares = Object.values(mailboxes).map(({ depth, max }) => (max === 0 ? 0 : depth / max));
   return `${(100 * Math.max(0, ...shares)).toFixed(0)}%`;
-}
-
-function duration(ms: number): string {
-  const seconds = Math.floor(ms / 1000);
-  if (seconds < 60) return `${seconds}s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, "0")}s`;
-  return `${Math.floor(seconds / 3600)}h${String(Math.floor((seconds % 3600) / 60)).padStart(2, "0")}m`;
 }
 
 function sum(numbers: readonly number[]): number {

@@ -1,0 +1,174 @@
+/** The notes and warnings below the table of a cluster's nodes. */
+
+import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
+import { juno } from "../../config/juno-command.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
+import { stateFaults } from "../http/readiness.ts";
+import { expiryWarning } from "../tls/expiry.ts";
+import { clockWarning } from "./clock-warning.ts";
+import type { NodeStatus } from "./node-status.ts";
+import { printable } from "./printable.ts";
+import { sharedProcessLines } from "./shared-process-lines.ts";
+import { showBytes } from "./show-bytes.ts";
+import { showDuration } from "./show-duration.ts";
+import { adviceOnSlowness } from "./slowness.ts";
+import type { StatusRow } from "./status-table.ts";
+
+export type Warning = { readonly text: string; readonly colour?: "yellow" | "red" };
+
+/** One for each line: notes first, and the gravest last. */
+export function statusWarnings(rows: readonly StatusRow[]): Warning[] {
+  const plain = (text: string): Warning => ({ text });
+  const yellow = (text: string): Warning => ({ text, colour: "yellow" });
+  const red = (text: string): Warning => ({ text, colour: "red" });
+  return [
+    ...[...sharedProcessLines(rows), ...configurations(rows), ...keptResults(rows)].map(plain),
+    ...quotas(rows).map((text) => (text.startsWith("WARNING") ? yellow(text) : plain(text))),
+    ...[...certificates(rows), ...clocks(rows), ...handOvers(rows)].map(yellow),
+    ...[...silences(rows), ...prunings(rows)].map(yellow),
+    ...[...contradictions(rows), ...faults(rows), ...departures(rows), ...laggards(rows)].map(red),
+  ];
+}
+
+/** An idle cluster's nodes hear each other several times a second. */
+const silentMsMin = 3_000;
+
+/** A line for each node that others have not heard: a broken network may do this without closing connections. */
+function silences(rows: readonly StatusRow[]): string[] {
+  const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
+  const silent = known.flatMap(({ name, peers }) =>
+    peers.flatMap(({ id, silentMs = 0 }) => (silentMs < silentMsMin ? [] : [{ id, silentMs, by: name }])),
+  );
+  return [...Map.groupBy(silent, ({ id }) => id)].map(([id, all]) => {
+    const name = known.find((it) => it.id === id)?.name ?? `node ${id}`;
+    const since = showDuration(Math.min(...all.map(({ silentMs }) => silentMs)));
+    return `${printable(name)} not heard for ${since} by ${all.map(({ by }) => printable(by)).join(", ")}`;
+  });
+}
+
+/** The newest configuration that a node reports, unless the cluster began with it; read-only mode; old rules. */
+function configurations(rows: readonly StatusRow[]): string[] {
+  const known = rows.flatMap(({ status }) => (status?.configurationIndex === undefined ? [] : [status]));
+  const newest = known.sort((a, b) => (b.configurationIndex ?? 0) - (a.configurationIndex ?? 0))[0];
+  if (newest === undefined) return [];
+  const { configurationIndex = 0, readOnly = "", rules = newestRules } = newest;
+  const risk = rules < 3 ? "assets in contracts are not safe" : "the ledger has known faults (SECURITY.md)";
+  const oldRules = `WARNING: under rules ${rules}, ${risk}. Next: ${juno} rules ${newestRules}`;
+  return [
+    ...(configurationIndex <= 1 ? [] : [`configuration of entry ${configurationIndex}`]),
+    ...(readOnly === "" ? [] : [`READ-ONLY: ${printable(readOnly)}`]),
+    ...(rules < newestRules ? [oldRules] : []),
+  ];
+}
+
+function certificates(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) => {
+    const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
+    return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
+  });
+}
+
+function clocks(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) =>
+    status?.clockAheadMs === undefined ? [] : [`WARNING: ${printable(name)}: ${clockWarning(status.clockAheadMs)}`],
+  );
+}
+
+/** One or two may have replaced a slow leader. */
+const handOversAdvised = 3;
+
+function handOvers(rows: readonly StatusRow[]): string[] {
+  const count = Math.max(0, ...rows.map(({ status }) => status?.recentHandOvers ?? 0));
+  if (count < handOversAdvised) return [];
+  return [
+    `WARNING: late commands have changed the leader ${count} times in the last minutes`,
+    printable(adviceOnSlowness(rows.map(({ status }) => status).filter((status) => status !== undefined))),
+  ];
+}
+
+/** Shown from the size on at which results go to a file that no listing of the data folder has. */
+function keptResults(rows: readonly StatusRow[]): string[] {
+  const most = (name: string): number => Math.max(0, ...rows.map(({ status }) => status?.counters.store?.[name] ?? 0));
+  const bytes = most("keptResultsBytes");
+  if (bytes < resultsMemoryMax) return [];
+  return [
+    `results kept for repeated requests take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
+  ];
+}
+
+/** The same share as in the alert JunoQuotaNearlyUsed. */
+const quotaWarned = 0.8;
+const quotaShown = 0.01;
+
+/** A warning for each client near its quota, or else the client that is closest to it, unless it is far away. */
+function quotas(rows: readonly StatusRow[]): string[] {
+  const [newest] = rows.flatMap(({ status }) => status ?? []).sort((a, b) => b.appliedIndex - a.appliedIndex);
+  return (newest?.quotas ?? []).flatMap(({ client, usedBytes, quotaBytes }, place) => {
+    const use = printable(`client ${client} uses ${showBytes(usedBytes)} of its quota of ${showBytes(quotaBytes)}`);
+    if (usedBytes > quotaWarned * quotaBytes) return `WARNING: ${use}. See: ${juno} quota`;
+    return place === 0 && usedBytes >= quotaShown * quotaBytes ? use : [];
+  });
+}
+
+/** Nodes that have not applied entries which were committed seconds ago. */
+function laggards(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ status }) => {
+    if (status?.catchUp?.isBehind !== true) return [];
+    const { name, appliedIndex, commitIndex } = status;
+    const { stage, knownIndex } = status.catchUp;
+    const progress = `at index ${appliedIndex} of ${knownIndex ?? commitIndex}, fetched up to ${commitIndex}`;
+    return [printable(`${name} is behind: ${progress} (${stage})`)];
+  });
+}
+
+function faults(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) =>
+    status === undefined ? [] : stateFaults(status).map(({ detail }) => printable(`${name}: ${detail}`)),
+  );
+}
+
+/** Why a node has left the others. */
+function departures(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ status }) => {
+    if (status?.left === undefined) return [];
+    const { index, ownHash, agreedHash, dump } = status.left;
+    const hashes = ownHash === "" ? "" : ` (${ownHash.slice(0, 8)}, agreed on: ${agreedHash.slice(0, 8)})`;
+    const kept = dump === "" ? "" : `, kept in ${dump}`;
+    const text = `${status.name} HAS LEFT: its state diverged at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then ${juno} rejoin`;
+    return [printable(text)];
+  });
+}
+
+/** A warning if the oldest entries are in no node's log: then only archives have them. */
+function prunings(rows: readonly StatusRow[]): string[] {
+  const serving = rows.flatMap(({ status }) => (status === undefined || status.left !== undefined ? [] : [status]));
+  const first = Math.min(...serving.map(({ logFrom = 1 }) => logFrom));
+  if (first === 1 || first === Number.POSITIVE_INFINITY) return [];
+  return [
+    `no node has the whole log: entries up to ${first - 1} are only in archives or a predecessor's ledger, so keep these`,
+  ];
+}
+
+/** Nodes with different hashes at the same index, which a ledger must never have. */
+export function contradictions(rows: readonly StatusRow[]): string[] {
+  const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
+  return [
+    ...differences("logs", known, (it) => [it.commitIndex, it.logHash]),
+    ...differences("states", known, (it) => [it.appliedIndex, it.stateHash]),
+  ];
+}
+
+function differences(
+  what: string,
+  known: readonly NodeStatus[],
+  pointOf: (status: NodeStatus) => readonly [number, string],
+): string[] {
+  // A brief status has no hash of the state.
+  const hashed = known.filter((it) => pointOf(it)[1] !== "");
+  return [...Map.groupBy(hashed, (it) => pointOf(it)[0])]
+    .filter(([, group]) => new Set(group.map((it) => pointOf(it)[1])).size > 1)
+    .map(([index, group]) => {
+      const hashes = group.map((it) => `${printable(it.name)} ${printable(pointOf(it)[1].slice(0, 8))}`);
+      return `DIFFERENT ${what.toUpperCase()} at index ${index}: ${hashes.join(", ")}`;
+    });
+}
