@@ -12,10 +12,10 @@ import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { testWith, unpackReleased } from "./released.ts";
 
-const releases = { "0.6": "f0ddd487", "0.7": "413c29b2", "0.8": "13ec86c5" };
+const releases = { "0.6": "f0ddd487", "0.7": "413c29b2", "0.8": "13ec86c5", "0.9": "ce58d4c8" };
 const flags = [...bank, "--allow-repeats"];
 
-testWith(releases["0.6"], "generated exports that 0.6, 0.7 or 0.8 imports rightly still import", async (t) => {
+testWith(releases["0.6"], "generated exports that a release since 0.6 imports rightly still import", async (t) => {
   t.timeout(900_000);
   const running = await startBooks(t.teardown);
   const openBook = bookOpener(running);
@@ -46,7 +46,7 @@ testWith(releases["0.6"], "generated exports that 0.6, 0.7 or 0.8 imports rightl
     for (const { version, result } of earlier) {
       if (result !== "right" || today.result === "right") continue;
       // Stops for files without identifiers began with 0.7, and the last ones for files with them with 0.8.
-      const isNewerStop = version < (form === "identifiers" ? "0.8" : "0.7");
+      const isNewerStop = version === "0.6" || (version === "0.7" && form === "identifiers");
       // 0.6 took most equal rows of one day for the same payment, and so lost fares.
       const isLuck = version === "0.6" && change === "identifier";
       const isAllowed =

@@ -2,4 +2,4 @@
 import { layoutOfRun } from "../e2e/cluster-processes.ts";
 import { testUpgrade } from "./busy-upgrade.ts";
 
-testUpgrade("0.8", "13ec86c5", 6, layoutOfRun);
+testUpgrade("0.9", "ce58d4c8", 6, layoutOfRun);
