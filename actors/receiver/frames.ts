@@ -21,11 +21,11 @@ import { addFromClient, addRelayed, dropCommandsFrom, mustHold } from "./command
 import { copiesIn, isOfOneClient } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { inspectDropped, passGate, unpaidRelay } from "./gate.ts";
+import { ownConnection } from "./own-command.ts";
 import { enter, mayEnter, regulatePeer } from "./peer-entrance.ts";
 import { dropPeers, type PeerArrival } from "./peer-lane.ts";
 import { peerOf } from "./peers.ts";
 import type { State } from "./receiver-state.ts";
-import { ownConnection } from "./statements.ts";
 import { type Arrival, forged } from "./verification.ts";
 
 /** Constant names: a string built for each frame would have to be hashed for each lookup. */

@@ -1,4 +1,4 @@
-/** For the log and the status of a validator that holds back its clock (actors/receiver/clock-check.ts). */
+/** For the log and the status of a validator that holds back its clock (actors/applier/clock-check.ts). */
 export function clockWarning(aheadMs: number): string {
   const minutes = Math.round(aheadMs / 60_000);
   const ahead = minutes < 2 * 1440 ? `${minutes} min` : `${Math.round(minutes / 1440)} days`;

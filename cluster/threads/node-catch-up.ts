@@ -1,6 +1,6 @@
 /** Runs catching up on the thread of consensus. */
 
-import { ownCommand } from "../../actors/receiver/statements.ts";
+import { ownCommand } from "../../actors/receiver/own-command.ts";
 import type { Shell } from "../../actors/runtime/shell.ts";
 import { type Standing, sessionOf, standingOf } from "../../consensus/catch-up/catch-up.ts";
 import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";

@@ -1,7 +1,7 @@
 /** Validators' statements and the real state machine over a log that orders every report at once, so that hours can pass. */
 import test from "ava";
+import { createStatements, statementsMs, tickStatements } from "../../actors/applier/statements.ts";
 import * as applying from "../../actors/applier.ts";
-import { createStatements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";

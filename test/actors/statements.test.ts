@@ -5,7 +5,7 @@ import { addOwnHash, createCheckpoints } from "../../actors/applier/checkpoints.
 import { createComparisons } from "../../actors/applier/disagreement.ts";
 import { createResultsKept } from "../../actors/applier/results-kept.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
-import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
+import { createStatements, tickStatements } from "../../actors/applier/statements.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
 import { createRequestWindow, mark } from "../../consensus/request-window.ts";
 import { clientIdOf } from "../../wire/commanders.ts";

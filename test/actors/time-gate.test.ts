@@ -4,7 +4,7 @@ import test from "ava";
 import { createCheckpoints } from "../../actors/applier/checkpoints.ts";
 import { createComparisons } from "../../actors/applier/disagreement.ts";
 import { addLeaf, createRecentTree } from "../../actors/applier/recent-tree.ts";
-import { createStatements, tickStatements, timeAgeMsMax } from "../../actors/receiver/statements.ts";
+import { createStatements, tickStatements, timeAgeMsMax } from "../../actors/applier/statements.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
 import { sharedReportMs } from "../../config/shared-processors.ts";
 import { mayReadTime } from "../../state-machine/agreed-time.ts";

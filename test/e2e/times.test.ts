@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
-import { timeAgeMsMax } from "../../actors/receiver/statements.ts";
+import { timeAgeMsMax } from "../../actors/applier/statements.ts";
 import { connect } from "../../client/index.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { checkReceipt, type Entry, openLedger } from "../../sdk/index.ts";

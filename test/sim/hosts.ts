@@ -6,7 +6,7 @@
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
-import { ownCommand } from "../../actors/receiver/statements.ts";
+import { ownCommand } from "../../actors/receiver/own-command.ts";
 import { reportPayload } from "../../cluster/replica/report-codec.ts";
 import { sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";

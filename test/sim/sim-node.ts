@@ -1,6 +1,7 @@
 /** One node in the simulator: a real node's actors in one thread (see life.ts). */
 
 import type { Expiry } from "../../actors/applier/expire-results.ts";
+import { type Statements, statementsMs, tickStatements } from "../../actors/applier/statements.ts";
 import type * as applier from "../../actors/applier.ts";
 import type * as commitTracker from "../../actors/commit-tracker.ts";
 import type * as consensus from "../../actors/consensus.ts";
@@ -8,7 +9,6 @@ import type * as log from "../../actors/log.ts";
 import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
-import { type Statements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import type * as receiver from "../../actors/receiver.ts";
 import type * as sender from "../../actors/sender.ts";
 import type { NodeStateMachine } from "../../cluster/replica/node-state-machine.ts";

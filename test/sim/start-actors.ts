@@ -2,12 +2,12 @@
 
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot } from "../../actors/applier/snapshot.ts";
+import { createStatements } from "../../actors/applier/statements.ts";
 import * as applier from "../../actors/applier.ts";
 import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
 import * as log from "../../actors/log.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
-import { createStatements } from "../../actors/receiver/statements.ts";
 import * as receiver from "../../actors/receiver.ts";
 import * as sender from "../../actors/sender.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";

@@ -25,7 +25,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "jump-reported",
     breaks: "a validator reports a clock that has jumped by a year",
-    file: "actors/receiver/clock-check.ts",
+    file: "actors/applier/clock-check.ts",
     find: "const hasJumped = jumpMs > farAheadMs;",
     replace: "const hasJumped = false;",
     options: slipping,

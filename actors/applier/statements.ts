@@ -10,12 +10,13 @@
 
 import { clientIdOf } from "../../wire/commanders.ts";
 import { type Configuration, type NodeId, type RequestId, textOfBytes } from "../../wire/types.ts";
-import type { State as Applier } from "../applier/applier-state.ts";
-import { type RecentTree, recentRoot } from "../applier/recent-tree.ts";
-import type { ClockReport, Report, ReportCodec } from "../applier/reports.ts";
 import type { Post } from "../mailbox.ts";
+import { ownCommand } from "../receiver/own-command.ts";
+import type { TimeNews } from "../receiver/time-gate.ts";
+import type { State as Applier } from "./applier-state.ts";
 import { type ClockCheck, checkClock, createClockCheck } from "./clock-check.ts";
-import type { TimeNews } from "./time-gate.ts";
+import { type RecentTree, recentRoot } from "./recent-tree.ts";
+import type { ClockReport, Report, ReportCodec } from "./reports.ts";
 
 /** The host ticks at each multiple of this on its clock, so that all validators' reports share a batch. */
 export const statementsMs = 100;
@@ -27,8 +28,6 @@ export const timeAgeMsMax = 7_000;
 const reportEveryMs = 1_000;
 /** While statements do not reach the log, because there is no quorum, new ones are made less and less often, down to this. */
 const sayAtLeastEveryMs = 60_000;
-/** Stands for the connection of a node's own commands; real connections are numbered from 1. */
-export const ownConnection = 0;
 
 /** The state machine's record of validators' statements. */
 export type Heard = {
@@ -228,11 +227,6 @@ function signed(own: Statements, command: Report): Uint8Array {
   // Numbers continue from the log, not from the clock: after a clock was set back, its numbers would be refused.
   own.lastRequest = Math.max(own.lastRequest, own.applier.clients.get(clientIdOf(own.self))?.window.highest ?? 0);
   return own.write(++own.lastRequest as RequestId, own.machine.reportCodec.encode(command));
-}
-
-/** A node's own command takes the same way as a client's. */
-export function ownCommand(frame: Uint8Array): Post {
-  return { to: "receiver", mail: { kind: "frame", entrance: "client", connection: ownConnection, frame } };
 }
 
 function isDue(patience: Patience, heard: number, now: number): boolean {
