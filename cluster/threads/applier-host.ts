@@ -1,12 +1,10 @@
 /** Runs the applier; its state machine holds the demo's accounts and the contracts, or a user's application. */
 
 import { copyFileSync, existsSync } from "node:fs";
-import { uptime } from "node:os";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
 import { restMs } from "../../actors/applier/encode-state.ts";
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
-import { createStatements, nextTickMs, statementsMs, tickStatements } from "../../actors/applier/statements.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
@@ -16,8 +14,6 @@ import { because } from "../../config/files/because.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
-import { commandWriter } from "../../wire/command-writer.ts";
-import { clientIdOf } from "../../wire/commanders.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
 import { noteAgreement, noteDifference } from "../files/left-file.ts";
 import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
@@ -25,14 +21,15 @@ import { logIn } from "../replica/known-log.ts";
 import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
-import { clockWarning } from "../status/clock-warning.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
 import { hostApplication, loadVersionsIn } from "./application-host.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
+import { createTimer, type Timer } from "./earliest-timer.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
 import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verifiedIn } from "./signed-pool.ts";
 import { startHasher } from "./start-hasher.ts";
+import { beginReports, type ValidatorReports, wakeReports } from "./validator-reports.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
@@ -53,8 +50,7 @@ type HostState = {
   readonly loader: VersionLoader | undefined;
   readonly isSenderNear: boolean;
   readonly applyTimes: Histogram;
-  clockAheadMs: number;
-  statementsTimer: Timer | undefined;
+  readonly reports: ValidatorReports;
 };
 
 /** The applier once it runs, and the calls that wait until it has applied an entry. */
@@ -75,7 +71,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
     setup.application &&
     createVersionLoader(setup.application.path, (text, missing) => {
       // Nobody asks the actors of a starting node for their status.
-      const facts = own.statementsTimer === undefined ? { startNeeds: missing } : {};
+      const facts = own.reports.timer === undefined ? { startNeeds: missing } : {};
       notes.postMessage({ level: "warn", text, facts });
     });
   const signed: SignedPool = createSignedPool({
@@ -89,7 +85,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
     receive: (mail: Mailbox["applier"]) => {
       // Repeats would pile up without a bound while a file is missing. Clients send them again.
       if (mail.kind === "repeat" && loader?.missing.size) return [];
-      if (mail.kind === "drained") own.statementsTimer?.within(statementsMs - (Date.now() % statementsMs));
+      if (mail.kind === "drained") wakeReports(own.reports);
       return progress.running !== undefined && holdsBack(signed, progress.running.state, mail) ? [] : receiveNow(mail);
     },
     drained: { kind: "drained" } as const,
@@ -115,8 +111,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
     loader,
     isSenderNear: ports.get("sender")?.isNear === true,
     applyTimes,
-    clockAheadMs: 0,
-    statementsTimer: undefined,
+    reports: { setup, send: shell.send, warn, clockAheadMs: 0, timer: undefined },
   };
   return controlOf(own, progress);
 }
@@ -136,7 +131,7 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
       shell.send({ to: "consensus", mail: { kind: "restored", clients } });
       declareCost(own, runningIn(progress).machine);
     },
-    beginStatements: () => beginStatements(own, runningIn(progress)),
+    beginStatements: () => beginReports(own.reports, runningIn(progress)),
     appliedThrough: (index) => appliedThrough(progress, index),
     ownKey: async () => {
       const { validators = [], standbys = [] } = progress.running?.machine.configuration() ?? {};
@@ -156,7 +151,7 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
             ? {}
             : {
                 ...describe(state),
-                clockAheadMs: own.clockAheadMs,
+                clockAheadMs: own.reports.clockAheadMs,
                 ...hosted,
                 apply_duration: durationsOf(own.applyTimes),
               },
@@ -165,7 +160,7 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
     stop: async () => {
       if (loader !== undefined) loader.isClosed = true;
       own.timer.stop();
-      own.statementsTimer?.stop();
+      own.reports.timer?.stop();
       shell.close();
       own.spill.close();
       await Promise.all([closeSignedPool(own.signed), own.files.close()]);
@@ -311,46 +306,4 @@ function stopDiverged(
 
 function hexOf(text: string): string {
   return Buffer.from(text, "latin1").toString("hex");
-}
-
-async function beginStatements(own: HostState, { state: applier, machine }: OpenApplier): Promise<void> {
-  const { self, cluster, reportEveryMs } = own.setup;
-  const write = commandWriter(cluster, clientIdOf(self), (await askerOf(own.setup)).sign);
-  const statements = createStatements({ self, applier, machine, write, reportEveryMs });
-  const tick = (): void => {
-    // Unlike `performance.now`, the system's uptime goes on while the machine sleeps.
-    for (const post of tickStatements(statements, Date.now(), uptime() * 1000)) own.shell.send(post);
-    const { aheadMs } = statements.check;
-    if (aheadMs > 0 && own.clockAheadMs === 0) own.warn(clockWarning(aheadMs));
-    if (aheadMs === 0 && own.clockAheadMs > 0) own.warn("the clock no longer counts as wrong");
-    own.clockAheadMs = aheadMs;
-    own.statementsTimer?.within(nextTickMs(statements, Date.now()));
-  };
-  own.statementsTimer = createTimer(tick);
-  tick();
-}
-
-type Timer = { readonly within: (ms: number) => void; readonly stop: () => void };
-
-/** Calls `ring` once, at the earliest time that was requested since its last call. */
-function createTimer(ring: () => void): Timer {
-  let timer: NodeJS.Timeout | undefined;
-  let due = Number.POSITIVE_INFINITY;
-  const stop = (): void => {
-    clearTimeout(timer);
-    due = Number.POSITIVE_INFINITY;
-  };
-  return {
-    stop,
-    within: (ms) => {
-      const at = performance.now() + ms;
-      if (at >= due) return;
-      stop();
-      due = at;
-      timer = setTimeout(() => {
-        due = Number.POSITIVE_INFINITY;
-        ring();
-      }, ms);
-    },
-  };
 }
