@@ -9,12 +9,11 @@
  * Rule  docs/internals/requests.md, Clients, Validators as clients
  */
 
-import { createTurns } from "../consensus/pacing/turns.ts";
 import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
-import { answerLargeRepeats, answerRepeats, excuseCommands, payForStep } from "./applier/answer-repeats.ts";
+import { answerRepeats } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
@@ -22,8 +21,15 @@ import { collectAnswers } from "./applier/collect-answers.ts";
 import { createComparisons, disagreementOf } from "./applier/disagreement.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
 import { expiryDefault } from "./applier/expire-results.ts";
+import {
+  answerLargeRepeats,
+  createLargeRepeats,
+  excuseCommands,
+  largeRepeatsWait,
+  payForStep,
+} from "./applier/large-repeats.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
-import { answerBytesMax, dropAnswers } from "./applier/results-kept.ts";
+import { dropAnswers } from "./applier/results-kept.ts";
 import { createResultsMemory } from "./applier/results-memory.ts";
 import { createStateHashes, wantHash } from "./applier/state-hash.ts";
 import { createTimeSpent, removeSpent, spendOn } from "./applier/time-spent.ts";
@@ -77,12 +83,8 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
-    repeats: {
-      payers: new Map(),
-      large: createTurns(answerBytesMax),
-      paidAt: Number.NEGATIVE_INFINITY,
-      step: undefined,
-    },
+    repeatCounts: new Map(),
+    repeats: createLargeRepeats(),
     appliedIndex,
   };
 }
@@ -131,7 +133,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "drained": {
       const afterResults = answerLargeRepeats(state);
       const posts = [...answer(state), ...afterResults, ...answerQueries(state)];
-      for (const wait of [encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
+      for (const wait of [largeRepeatsWait(state), encodeWait(state), msUntilDue(state.queries, state.io.now())]) {
         if (wait !== undefined) state.io.later(wait);
       }
       return posts;

@@ -3,11 +3,12 @@
 import type { Entries } from "../../wire/entries.ts";
 import type { ClientId, Configuration, LogIndex } from "../../wire/types.ts";
 import type { Counters, Post } from "../mailbox.ts";
-import type { Repeats } from "./answer-repeats.ts";
+import type { RepeatCounts } from "./answer-repeats.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Comparisons } from "./disagreement.ts";
 import type { Pace } from "./encode-state.ts";
 import type { Expiry } from "./expire-results.ts";
+import type { LargeRepeats } from "./large-repeats.ts";
 import type { LeafQueue } from "./leaf-queue.ts";
 import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
@@ -127,6 +128,7 @@ export type State = {
   spent: TimeSpent;
   /** Mail for answered queries that is not posted yet. */
   answered: Post[];
-  readonly repeats: Repeats;
+  readonly repeats: LargeRepeats;
+  readonly repeatCounts: RepeatCounts;
   appliedIndex: LogIndex;
 };

@@ -1,11 +1,6 @@
 import test from "ava";
-import {
-  aheadMs,
-  repeatedBytesPerMs,
-  repeatsTimePart,
-  stepCostMsMax,
-  usefulRepeatsMax,
-} from "../../actors/applier/answer-repeats.ts";
+import { usefulRepeatsMax } from "../../actors/applier/answer-repeats.ts";
+import { aheadMs, repeatedBytesPerMs, repeatsTimePart, stepCostMsMax } from "../../actors/applier/large-repeats.ts";
 import { answerBytesMax } from "../../actors/applier/results-kept.ts";
 import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";

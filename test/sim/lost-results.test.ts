@@ -1,6 +1,6 @@
 /** Honest clients get lost results again after one silence, at the pace of the nodes' budget. Whole nodes and clients in virtual time. */
 import test from "ava";
-import { repeatedBytesPerMs } from "../../actors/applier/answer-repeats.ts";
+import { repeatedBytesPerMs } from "../../actors/applier/large-repeats.ts";
 import { limitsDefault } from "../../client/client.ts";
 import fc from "../properties.ts";
 import { cases } from "../search-size.ts";
