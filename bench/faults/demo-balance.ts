@@ -8,9 +8,10 @@ import { countText } from "./story-words.ts";
 const answerWithinMs = 60_000;
 
 /** The balance of Acct2 at this log index or a later one, as f+1 validators report it. A query adds nothing to the log. */
-export async function readBalance(stage: Pick<Stage, "cluster" | "spare">, atLeast: number): Promise<number> {
-  await using client = await connectSpareClient(stage);
-  const signal = AbortSignal.any([stage.cluster.signal, AbortSignal.timeout(answerWithinMs)]);
+export async function readBalance(cluster: Stage["cluster"], atLeast: number): Promise<number> {
+  // A query uses no request number, so it can share the key of the load's first client.
+  await using client = await connectSpareClient({ cluster, spare: 0 });
+  const signal = AbortSignal.any([cluster.signal, AbortSignal.timeout(answerWithinMs)]);
   const { outcome } = await client.query(`${demoPath}\nget balances["Acct2"]`, { atLeast, signal });
   const { text } = showOutcome(outcome);
   const whole = /^(\d+)%1 /.exec(text)?.[1];

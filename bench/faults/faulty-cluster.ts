@@ -82,16 +82,14 @@ export async function startFaultyCluster(
     const relayed = { nodes: layout.nodes, clients: layout.clients.slice(keys) };
     await rerouteLinks(relayed, (_, { id, url }) => program((calls) => calls.openRelay(id, url)));
   };
-  const { spareClients = 0 } = kind;
-  // One more client, the last, reads the demo's balance.
-  const faulty = { spareClients: spareClients + 1, prepare };
+  const faulty = { spareClients: kind.spareClients ?? 0, prepare };
   const cluster = starting.use(await startVariant(variant, { ...use, faulty }, session));
   const { record } = cluster;
   const roundTripMsMax = Math.max(2 * (variant.delay ?? 0), ...(use.workload.regions?.roundTripMs.flat() ?? []));
   const cleaning = starting.use(new AsyncDisposableStack());
   const stage: Stage = { cluster, program, spare: keys, roundTripMsMax, cleaning };
   await kind.prepare?.(stage);
-  const balanceAt = (index: number): Promise<number> => readBalance({ cluster, spare: keys + spareClients }, index);
+  const balanceAt = (index: number): Promise<number> => readBalance(cluster, index);
   const prepareRun = async (): Promise<FaultRun> => {
     if (kind.program) await program(async (calls) => calls.readKeys(await cluster.leader()));
     const after = Math.max(...(await freshStatuses(cluster)).map(({ commitIndex }) => commitIndex));

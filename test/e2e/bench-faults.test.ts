@@ -34,6 +34,11 @@ test.serial("a flood from two generators goes on after its leader forges a comma
   isNear(t, share, oneOf(run.rows, "throughput") / oneOf(run.rows, calmMetric));
 });
 
+test.serial("a flood with a killed leader may use all 1,000 keys", async (t) => {
+  const run = await measured(t, "flood --quick --workload demo --keys 1000 --warm-up 0 --fault kill");
+  t.regex(storyOf(run, "kill"), /Acct2 grew by [1-9]/);
+});
+
 test.serial("a censored client waits until the leader is replaced", async (t) => {
   const { rows, samples } = await measured(t, `${recovery} censor`);
   t.true(oneOf(rows, victimMetric) > oneOf(rows, momentMetrics.replaced));
