@@ -1,16 +1,16 @@
-/** `juno up --detach`: runs `juno up` as a process of its own, and returns when the cluster answers. */
+/** `juno up --detach`: runs `juno up` as a process of its own, and returns when the cluster is ready. */
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitScale } from "../../cluster/ops/launch/capacity.ts";
+import { isClusterReady, isLate, type ReadinessWait } from "../../cluster/ops/launch/cluster-readiness.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
 import { startProgressOf, stepsOfStart } from "../../cluster/ops/launch/start-progress.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { type Context, fail } from "../context.ts";
@@ -55,24 +55,30 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
   } else if (end === "late") {
     fail(context, exitCodes.pending, `the cluster runs, but does not answer yet; see ${log}. To stop it: ${stopping}`);
   } else {
-    const layout = layoutLine(end);
+    const layout = layoutLine(end.filter((status) => status !== undefined));
     if (layout !== undefined) context.process.stderr.write(`${layout}\n`);
+    const late = cluster.nodes.filter((_, at) => isLate(end[at])).map(({ node }) => node.name);
+    if (late.length > 0)
+      context.process.stderr.write(
+        `Down or behind: ${late.join(", ")}. For details: ${commandLine("status", "--dir", dir)}\n`,
+      );
     context.process.stderr.write(`The cluster is ready, and runs in the background. To stop it: ${stopping}\n`);
   }
 }
 
-/** Resolves to the statuses of the nodes that answer, once the cluster is ready. */
+/** Resolves to each node's status, if it answers, once the cluster is ready. */
 async function untilReady(
   cluster: Cluster,
   launcher: ChildProcess,
   progress: Progress,
-): Promise<readonly NodeStatus[] | "stopped" | "late"> {
+): Promise<readonly (NodeStatus | undefined)[] | "stopped" | "late"> {
   const scale = waitScale(cluster.nodes.length, cluster.processes);
   const until = performance.now() + readyWithinMs * scale;
+  const wait: ReadinessWait = { gateway: cluster.gateway, env: cluster.env, scale };
   let steps = cluster.nodes.map(() => 0);
   for (;;) {
     const answers = await readStatuses(cluster);
-    const statuses = answers.filter((answer) => answer.ok).map(({ value }) => value);
+    const statuses = answers.map((answer) => (answer.ok ? answer.value : undefined));
     // A busy node may miss an answer, and has not gone back for that.
     steps = answers.map((answer, at) =>
       Math.max(steps[at] ?? 0, stepsOfStart(answer.ok ? answer.value : answer.silent)),
@@ -81,9 +87,12 @@ async function untilReady(
     progress.update(
       part,
       1,
-      text ?? (cluster.gateway === undefined ? "waiting for the leader" : "waiting for the gateway"),
+      text ??
+        (cluster.gateway === undefined || statuses.some(isLate)
+          ? "waiting for the nodes to catch up"
+          : "waiting for the gateway"),
     );
-    if (await isReady(cluster, statuses)) return statuses;
+    if (await isClusterReady(wait, statuses)) return statuses;
     if ((launcher.exitCode ?? launcher.signalCode) !== null) return "stopped";
     if (performance.now() > until) return "late";
     await sleep(lookMs * scale);
@@ -93,16 +102,4 @@ async function untilReady(
 function readStatuses({ nodes, processes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
   const waitMs = answerMs * waitScale(nodes.length, processes);
   return Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
-}
-
-async function isReady({ nodes, gateway, env, processes }: Cluster, statuses: readonly NodeStatus[]): Promise<boolean> {
-  const waitMs = answerMs * waitScale(nodes.length, processes);
-  if (!statuses.some(({ role }) => role === "leader")) return false;
-  const config = gateway === undefined ? undefined : readGatewayConfig(gateway, env, {});
-  // This process may not trust the certificate of a gateway with https.
-  if (config?.ok !== true || !config.value.gateway.listen.startsWith("http:")) return true;
-  const probe = new URL("readyz", config.value.gateway.listen);
-  const answer = await fetch(probe, { signal: AbortSignal.timeout(waitMs) }).catch(() => undefined);
-  await answer?.body?.cancel();
-  return answer?.ok === true;
 }
