@@ -85,7 +85,7 @@ function picturesOf(file: RunFile): Picture[] {
   };
   const drawn: Picture[] = [];
   if (rates.length > 0) {
-    const panel = isBars ? rateBars(rates, ceilings) : rateLines(rates, ceilings, settings);
+    const panel = isBars ? rateBars(rates, ceilings, speedUps) : rateLines(rates, ceilings, settings);
     const hasSeveralLayouts = new Set(rates.map(({ series }) => layoutTitles[series])).size > 1;
     const note = isBars && isOneSeries(rates) ? ceilingNote(rates, ceilings) : "";
     const subject = hasSeveralLayouts ? "each layout" : "one node";
@@ -215,18 +215,31 @@ function ceilingNote(rates: readonly Summary[], ceilings: readonly Summary[]): s
   return `Estimated ceiling with enough cores and an instant disk: ${rateText(Number(ceiling.median.toPrecision(2)))}.`;
 }
 
-function measuredBars(rates: readonly Summary[]): Panel {
+/** The range of the runs' own speed-ups. Without masks, those may have another layout as their base, and are left out. */
+function rangeText(fewer: Summary, more: Summary, speedUps: readonly Summary[]): string {
+  const own = speedUps.filter(({ series }) => series === more.series);
+  const speedUp = own.find(({ x }) => x === more.x);
+  const hasOwnBase = own.some((figure) => figure.x === fewer.x && isBase(figure));
+  if (speedUp === undefined || speedUp.runs < 2 || !hasOwnBase) return "";
+  return ` (runs: ${speedUp.min.toFixed(2)} to ${speedUp.max.toFixed(2)})`;
+}
+
+function isBase({ min, max }: Summary): boolean {
+  return min === 1 && max === 1;
+}
+
+function measuredBars(rates: readonly Summary[], speedUps: readonly Summary[]): Panel {
   const [fewer, more] = rates;
   const title =
     fewer === undefined || more === undefined
       ? ""
-      : `${countText(more)} give ${(more.median / fewer.median).toFixed(2)} times the rate of ${countText(fewer)}`;
+      : `${countText(more)} give ${(more.median / fewer.median).toFixed(2)} times the rate of ${countText(fewer)}${rangeText(fewer, more, speedUps)}`;
   const bars = rates.map((rate) => barOf(rate, countText(rate)));
   return barsPanel(title, "commands/s", bars, ",.0f");
 }
 
-function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Panel {
-  if (isOneSeries(rates)) return measuredBars(rates);
+function rateBars(rates: readonly Summary[], ceilings: readonly Summary[], speedUps: readonly Summary[]): Panel {
+  if (isOneSeries(rates)) return measuredBars(rates, speedUps);
   const bars = [...Map.groupBy(rates, ({ series }) => series)].flatMap(([series, measured]) => [
     ...measured.map((rate) => barOf(rate, countText(rate))),
     ...ceilings
@@ -242,7 +255,6 @@ function rateBars(rates: readonly Summary[], ceilings: readonly Summary[]): Pane
 
 function speedUpBars(speedUps: readonly Summary[]): Panel {
   // A series' own base is always 1, and gets a bar only if the series has no other.
-  const isBase = ({ min, max }: Summary): boolean => min === 1 && max === 1;
   const bars = [...Map.groupBy(speedUps, ({ series }) => series).values()]
     .flatMap((all) => (all.every(isBase) ? all : all.filter((speedUp) => !isBase(speedUp))))
     .map((speedUp) => barOf(speedUp, countText(speedUp)));

@@ -134,8 +134,11 @@ function blockOf(file: RunFile, block: string, folder: string): string {
 
 /** Notes on a run. They name machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
 function remarks(file: RunFile, named: RunFile | undefined): string {
-  const isSame = (["cpu", "cores", "commit", "dirty"] as const).every((key) => file.setup[key] === named?.setup[key]);
-  return [...(isSame ? [] : [origin(file.setup)]), ...notesOn(file)].join(" ");
+  const isSame = (key: keyof Setup): boolean => file.setup[key] === named?.setup[key];
+  const notes = notesOn(file);
+  if (!isSame("cpu") || !isSame("cores")) notes.unshift(origin(file.setup));
+  else if (!isSame("commit") || !isSame("dirty")) notes.unshift(`Measured at ${commitText(file.setup)}.`);
+  return notes.join(" ");
 }
 
 /** The facts that captions leave out: all of them for `named`, and for another run those that differ. */
@@ -298,8 +301,9 @@ function hostRates(file: RunFile): string {
   return markdownTable([["commands/s; limit", ...new Set(rates.map(({ series }) => series))], ...lines]);
 }
 
+/** The run file has further percentiles. */
 function latencyByRate({ summary }: RunFile): string {
-  const latencies = ofMetric(summary, "latency");
+  const latencies = ofMetric(summary, "latency").filter(({ series }) => /\bp(50|99)$/.test(series));
   const lines = ofMetric(summary, "answered").map(({ x, median }) => {
     const isSaturated = ofMetric(summary, "saturated").some((figure) => figure.x === x && figure.median >= 0.5);
     return [

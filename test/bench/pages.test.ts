@@ -79,7 +79,7 @@ test("a block names machine and commit only if they differ from those at the top
   t.regex(remarksOf({}), /^Measured /, "no run is named at the top");
   writeRunFile(folder, { ...run, benchmark: publishedParts[0] ?? "" });
   t.is(remarksOf({ startedAt: "2030-01-01T00:00:00.000Z" }), "");
-  t.regex(remarksOf({ commit: "0123456789" }), /commit 0123456789/);
+  t.is(remarksOf({ commit: "0123456789", dirty: false }), "Measured at commit 0123456789.");
   t.regex(remarksOf({ cpu: "Other (family 1, model 2)" }), /: Other \(family 1, model 2\), /);
   t.regex(remarksOf({ cores: 99 }), / 99 cores/);
   t.regex(remarksOf({ dirty: !run.setup.dirty }), /^Measured /);

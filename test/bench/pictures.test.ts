@@ -96,9 +96,13 @@ test("a lone layout leads with the ratio of its measured bars, and has its estim
     .filter(({ metric, series }) => metric === "rate" && series === "one validator, spread")
     .map(({ median }) => median);
   const ratio = (two / one).toFixed(2);
+  const ratios = run.rows
+    .filter(({ metric, series, x }) => metric === "speed-up" && series === "one validator, spread" && x === 2)
+    .map(({ value }) => value);
+  const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
   t.is(rates.match(/aria-roledescription="bar"/g)?.length, 2);
   for (const text of [
-    `2 cores give ${ratio} times the rate of 1 core`,
+    `2 cores give ${ratio} times the rate of 1 core (runs: ${range})`,
     ...[one, two].map((rate) => Math.round(rate).toLocaleString("en")),
   ])
     t.true(rates.includes(`>${text}</text>`), text);
