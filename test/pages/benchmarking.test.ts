@@ -14,7 +14,8 @@ const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
 const small = "--quick --commands 64 --runs 1";
 const audited = `${small} --keys 2 --accounts 10 --audit`;
 const section = (heading: string) => blocksOf("docs/benchmarking.md", "console", heading);
-const [batchLimit = "", clusterSize = "", cores = ""] = section("Three questions");
+const [batchLimit = "", clusterSize = ""] = section("Settings and sweeps");
+const [cores = ""] = section("Add cores");
 const reader = newReader();
 
 test.before(() => {
@@ -37,6 +38,26 @@ async function seriesOf(t: ExecutionContext, block: string, flags: string, name:
     .filter(({ median }) => median > 0)
     .map(({ series }) => series);
 }
+
+test.serial("a launch in shared processes", async (t) => {
+  await follow(t, reader, [section("Launch many nodes").join("").replace("-n 32", "-n 4")]);
+  t.true(existsSync(join(reader.folder, "many/node3/data")));
+});
+
+test.serial("throughput by cluster size", async (t) => {
+  const block = section("Grow the cluster").join("").replace("4,8,16,32,64", "4").replace(" --seconds 5 --runs 1", "");
+  t.is((await seriesOf(t, block, small, "grown", "throughput")).length, 2);
+});
+
+test.serial("floods by the commands in flight", async (t) => {
+  const block = section("Flood it").join("").replace("1,8,64,512,4096", "1,8");
+  t.deepEqual(await seriesOf(t, block, `${small} -n 1`, "floods", "throughput"), ["open=1", "open=8"]);
+});
+
+test.serial("members that are down, in shared processes", async (t) => {
+  const block = section("Members that are down").join("").replace("31 --down 10", "4 --down 1");
+  t.is((await seriesOf(t, block, small, "down", "throughput")).length, 1);
+});
 
 test.serial("which batch limit is best for a contract", async (t) => {
   t.deepEqual(
