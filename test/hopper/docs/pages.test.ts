@@ -15,9 +15,9 @@ import { sha256 } from "../../../pools/sha256.ts";
 import { runJunoHere } from "../../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../../cli/juno-process.ts";
 
-// docs/hopper/determinism.md: each test that it names is there, and each file.
+// test/hopper/run/README.md: each test that it names is there, and each file.
 
-const hazardsPage = join(import.meta.dirname, "../../../docs/hopper/determinism.md");
+const hazardsPage = join(import.meta.dirname, "../run/README.md");
 const hazardsText = readFileSync(hazardsPage, "utf8");
 const tests = join(import.meta.dirname, "../run");
 const rows = Array.from(
