@@ -11,7 +11,7 @@ function differences({ files: [book, file] }: History): Record<"lacking" | "fres
   };
 }
 
-/** True for the kinds of files that docs/operating/upgrading.md lists, since they can also mean another balance. */
+/** True for the kinds of files that CHANGELOG.md lists under "Imports that now stop", since they can also mean another balance. */
 export function mayStop(history: History): boolean {
   const { files, form, cut, change } = history;
   const { lacking, fresh, shared } = differences(history);
