@@ -24,17 +24,31 @@ export type Port = {
   readonly close: () => void;
 };
 
-export function threadPort(port: MessagePort): Port {
+/**
+ * Node emits up to a thousand messages of a port in a row, including those that arrive meanwhile. An actor that handled them there would
+ * starve its timers and files, so they are only queued, and `defer` schedules the work.
+ */
+export function threadPort(port: MessagePort, defer: Defer = runSoon): Port {
+  const inbox = createInbox(defer);
   return {
     isNear: false,
     // The type `Post` let only mail through.
     post: (parcel) => port.postMessage(("mails" in parcel && packMails(parcel.mails as readonly Mail[])) || parcel),
     next: () => {
-      const parcel: Parcel | Uint8Array | undefined = receiveMessageOnPort(port)?.message;
+      const parcel: Parcel | Uint8Array | undefined = inbox.parcels.shift() ?? receiveMessageOnPort(port)?.message;
       return parcel && unpacked(parcel);
     },
-    onParcel: (listener) => port.on("message", (parcel: Parcel | Uint8Array) => listener(unpacked(parcel))),
-    close: () => port.close(),
+    onParcel: (listener) => {
+      inbox.listener = listener;
+      port.on("message", (parcel: Parcel | Uint8Array) => {
+        inbox.parcels.push(unpacked(parcel));
+        wake(inbox);
+      });
+    },
+    close: () => {
+      inbox.parcels = [];
+      port.close();
+    },
   };
 }
 

@@ -31,7 +31,7 @@ parentPort?.on("message", (boot: ThreadBoot) => startActors(boot).catch(endThrea
 async function startActors({ setup, seats, localEdges }: ThreadBoot): Promise<void> {
   const portsOf = new Map<ActorName, Map<ActorName, Port>>();
   for (const { actor, ports } of seats) {
-    portsOf.set(actor, new Map([...ports].map(([other, port]) => [other, threadPort(port)])));
+    portsOf.set(actor, new Map([...ports].map(([other, port]) => [other, threadPort(port, deferOf(actor))])));
   }
   for (const [a, b] of localEdges) {
     const [portOfA, portOfB] = localPorts(deferOf(a), deferOf(b));

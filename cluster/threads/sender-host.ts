@@ -49,6 +49,8 @@ export async function host({ setup, ports, notes, shared }: Boot): Promise<Sende
       }),
     status: async () => ({ edges: shell.status(), counters: state?.counters ?? {}, facts: {} }),
     stop: async () => {
+      // A leader's last TO may still be in the mailbox.
+      shell.drain();
       shell.close();
       await closeLinks(links);
     },

@@ -375,3 +375,27 @@ test("a closed shell neither receives nor sends", async (t) => {
   await aWhile();
   t.deepEqual(far.arrived, []);
 });
+
+for (const defer of [runSoon, runSlow]) {
+  test(`with ${defer.name}, the event loop turns between two batches although the next one always waits`, async (t) => {
+    const { port1, port2 } = new MessageChannel();
+    let handled = 0;
+    const handledAtTurns: number[] = [];
+    const shell = runShell<"applier">({
+      ports: new Map<ActorName, Port>([["consensus", threadPort(port1, defer)]]),
+      mailboxMax: 16,
+      behaviour: {
+        receive: () => {
+          if (++handled < 5) port2.postMessage({ mails: [numbered(handled).mail] });
+          setImmediate(() => handledAtTurns.push(handled));
+          return [];
+        },
+        turnMs: 0,
+      },
+    });
+    t.teardown(() => shell.close());
+    port2.postMessage({ mails: [numbered(0).mail] });
+    await until(() => handledAtTurns.length === 5);
+    t.deepEqual(handledAtTurns, [1, 2, 3, 4, 5]);
+  });
+}
