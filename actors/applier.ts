@@ -19,7 +19,7 @@ import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
 import { collectAnswers } from "./applier/collect-answers.ts";
 import { createComparisons, disagreementOf } from "./applier/disagreement.ts";
-import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
+import { compare, createPace, encode, encodeWait, endTurn } from "./applier/encode-state.ts";
 import { expiryDefault } from "./applier/expire-results.ts";
 import {
   answerLargeRepeats,
@@ -75,6 +75,7 @@ export function start({ restored, checkpointEvery, expiry = expiryDefault }: Con
     hashes: createStateHashes(),
     pace: createPace(),
     reports: new Map(),
+    certified: new Map(),
     tree: restored?.tree,
     comparisons: createComparisons(),
     lastToReport: appliedIndex,
@@ -95,6 +96,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       const startedAt = state.io.now();
       for (const segment of mail.segments) applySegment(state, segment);
       state.pace.appliedAt = state.io.now();
+      state.pace.turnMs += state.pace.appliedAt - startedAt;
       excuseCommands(state.repeats, state.pace.appliedAt - startedAt);
       spendOn(state.spent, undefined, state.pace.appliedAt);
       compare(state);
@@ -131,6 +133,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       compare(state);
       return [];
     case "drained": {
+      endTurn(state.pace);
       const afterResults = answerLargeRepeats(state);
       const posts = [...answer(state), ...afterResults, ...answerQueries(state)];
       for (const wait of [largeRepeatsWait(state), encodeWait(state), msUntilDue(state.queries, state.io.now())]) {

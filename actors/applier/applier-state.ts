@@ -12,7 +12,7 @@ import type { LargeRepeats } from "./large-repeats.ts";
 import type { LeafQueue } from "./leaf-queue.ts";
 import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
-import type { ReportedStates } from "./reported-states.ts";
+import type { Certified, ReportedStates } from "./reported-states.ts";
 import type { ReportCodec } from "./reports.ts";
 import type { ResultsKept } from "./results-kept.ts";
 import type { ResultsMemory, SpillFile } from "./results-memory.ts";
@@ -82,19 +82,21 @@ export type Io = {
   readonly isSenderNear?: boolean;
   /** The file for results that do not fit into memory. */
   readonly spill: SpillFile;
-  /** Opens the destination for the state at a checkpoint, which replaces an earlier one. */
+  /** Opens the destination for the state at a checkpoint. */
   readonly checkpoint: (index: LogIndex) => Sink;
+  /** True if this checkpoint can still be kept. Without it, each checkpoint replaces the one before. */
+  readonly holdsCheckpoint?: (index: number) => boolean;
   /** Opens the destination for a state whose hash was requested. */
   readonly hashState: (index: LogIndex) => Sink;
   /** Called instead if the state machine cannot write that state. Without it, the error ends the applier. */
   readonly hashFailed?: (index: LogIndex, error: unknown) => void;
-  /** Called when validators agree on this node's newest checkpoint, with the signed commands in which they report it. */
+  /** Called when validators agree on a checkpoint that this node holds, with the signed commands in which they report it. */
   readonly agreed: (index: number, reports: readonly Uint8Array[]) => void;
   /**
-   * Called when this node's state differs from the agreed one: nothing more may be applied. `isNewest` is false if a
+   * Called when this node's state differs from the agreed one: nothing more may be applied. `isHeld` is false if a
    * newer checkpoint has replaced it. Throws.
    */
-  readonly diverged: (index: number, isNewest: boolean, hashes: Hashes) => never;
+  readonly diverged: (index: number, isHeld: boolean, hashes: Hashes) => never;
   /** Called when validators begin or cease to disagree. */
   readonly warn?: (text: string) => void;
   /** A monotonic clock, in milliseconds. */
@@ -114,6 +116,7 @@ export type State = {
   readonly hashes: StateHashes;
   readonly pace: Pace;
   readonly reports: ReportedStates;
+  readonly certified: Certified;
   /** Undefined before the first entry under rules that hash outcomes. */
   tree: RecentTree | undefined;
   readonly comparisons: Comparisons;

@@ -13,7 +13,7 @@ import { addStateReport, compareRoot, forgetReports } from "./disagreement.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults } from "./expire-results.ts";
 import { addLeaf, beginLeaves, createRecentTree, endLeaves } from "./recent-tree.ts";
-import { keepReport } from "./reported-states.ts";
+import { keepCertificate, keepReport } from "./reported-states.ts";
 import { addResult, createResultsKept, dropResults, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";
 import { spendOn } from "./time-spent.ts";
@@ -125,6 +125,8 @@ function readReport(state: State, entries: Entries, row: number, outcome: Uint8A
   const command = decode(payloadAt(entries, row));
   if (command?.kind === "state") {
     keepReport(state.reports, command, entries, row);
+    const agreed = state.io.machine.agreed();
+    if (agreed && state.io.holdsCheckpoint?.(agreed.index)) keepCertificate(state.certified, state.reports, agreed);
     addStateReport(state, (entries.clients[row] ?? 0) as ClientId, command);
   }
   if (command?.kind !== "clock" || !isAccepted(outcome)) return;

@@ -2,7 +2,7 @@
 
 import type { Digest, LogIndex } from "../../wire/types.ts";
 import type { State } from "./applier-state.ts";
-import { beginCheckpoint, compareWithAgreed, encodePiece } from "./checkpoints.ts";
+import { beginCheckpoint, type Checkpoint, compareWithAgreed, encodePiece } from "./checkpoints.ts";
 import { compareStates } from "./disagreement.ts";
 import { reportsOf } from "./reported-states.ts";
 import { freezeSnapshot } from "./snapshot.ts";
@@ -41,15 +41,24 @@ export type Pace = {
   appliedAt: number;
   /** Until then, nothing is encoded. */
   restUntil: number;
+  /** The time that commands have taken in this turn of the applier, and in the last turn that had any. */
+  turnMs: number;
+  lastTurnMs: number;
 };
 
 export function createPace(): Pace {
-  return { appliedAt: Number.NEGATIVE_INFINITY, restUntil: 0 };
+  return { appliedAt: Number.NEGATIVE_INFINITY, restUntil: 0, turnMs: 0, lastTurnMs: 0 };
 }
 
-/** The most milliseconds and pieces in a slice, since commands come first. */
-const sliceMs = 1;
-const slicePieces = 16;
+export function endTurn(pace: Pace): void {
+  if (pace.turnMs > 0) pace.lastTurnMs = pace.turnMs;
+  pace.turnMs = 0;
+}
+
+/** Slices are short, since commands come first. Only one that follows a long batch is longer than the minimum. */
+const sliceMsMin = 1;
+const sliceMsMax = 100;
+const piecesPerMs = 16;
 /**
  * While commands arrive, encoding and hashing rest this many times as long as they have worked. All nodes of a machine make a
  * checkpoint at the same time, and would otherwise keep its processors busy.
@@ -73,16 +82,27 @@ export function encode(state: State): void {
   const { io, pace } = state;
   const startedAt = io.now();
   if (startedAt < pace.restUntil) return;
+  const sliceMs = Math.max(sliceMsMin, earnedMs(pace, startedAt));
   let endedAt = startedAt;
-  for (let pieces = 0; pieces < slicePieces && endedAt < startedAt + sliceMs; pieces++) {
+  for (let pieces = 0; pieces < piecesPerMs * sliceMs && endedAt < startedAt + sliceMs; pieces++) {
     if (!encodeNext(state)) break;
     endedAt = io.now();
   }
   pace.restUntil = endedAt + restMs(pace, endedAt - startedAt, endedAt);
 }
 
+/** A busy applier has one slice between two batches, so slices grow with the batches and keep their share of the time. */
+function earnedMs({ appliedAt, lastTurnMs }: Pace, now: number): number {
+  return now < appliedAt + recentMs ? Math.min(lastTurnMs / restFactor, sliceMsMax) : 0;
+}
+
+/** The pause after hashing a checkpoint for `workedMs`; undefined while the slice may go on. */
+export function hashingRestMs(pace: Pace, workedMs: number, now: number): number | undefined {
+  return workedMs < earnedMs(pace, now) ? undefined : restMs(pace, workedMs, now);
+}
+
 /** The pause after a slice of work on a checkpoint, which ends now. */
-export function restMs({ appliedAt }: Pace, workedMs: number, now: number): number {
+function restMs({ appliedAt }: Pace, workedMs: number, now: number): number {
   return now < appliedAt + recentMs ? Math.min(restFactor * workedMs, restMsMax) : 0;
 }
 
@@ -101,9 +121,30 @@ function encodeNext(state: State): boolean {
 
 /** Compares this node's last checkpoints with the one that validators agree on. */
 export function compare(state: State): void {
-  const { checkpoints, reports, io } = state;
+  const { checkpoints, certified, io } = state;
   compareStates(state);
-  const judged = compareWithAgreed(checkpoints, io.machine.agreed());
-  if (judged.kind === "other") io.diverged(judged.index, judged.isNewest, judged.hashes);
-  if (judged.kind === "same" && judged.isNewest) io.agreed(judged.own.index, reportsOf(reports, judged.own));
+  for (const [index, { agreed, reports }] of certified) {
+    const isHeld = io.holdsCheckpoint?.(index) === true;
+    if (isHeld && !checkpoints.own.some((own) => own.index === index)) {
+      // Its hash will come, so no earlier checkpoint is worth fetching.
+      checkpoints.missedAt = 0;
+      return;
+    }
+    certified.delete(index);
+    if (isHeld) compareOne(state, agreed, reports);
+  }
+  compareOne(state, io.machine.agreed(), undefined);
+}
+
+/** `certificate` comes with a checkpoint that the host still holds, even if a newer one has begun. */
+function compareOne(
+  { checkpoints, reports, io }: State,
+  agreed: Checkpoint | undefined,
+  certificate: readonly Uint8Array[] | undefined,
+): void {
+  const judged = compareWithAgreed(checkpoints, agreed);
+  if (judged.kind === "nothing new") return;
+  const isHeld = judged.isNewest || certificate !== undefined;
+  if (judged.kind === "other") io.diverged(judged.index, isHeld, judged.hashes);
+  else if (isHeld) io.agreed(judged.own.index, certificate ?? reportsOf(reports, judged.own));
 }

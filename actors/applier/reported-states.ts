@@ -5,6 +5,7 @@
 import { commandAt, type Entries } from "../../wire/entries.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Checkpoint } from "./checkpoints.ts";
+import { reportFormat } from "./snapshot.ts";
 
 /** By the client id of the validator. */
 export type ReportedStates = Map<ClientId, { readonly said: Checkpoint; readonly command: Uint8Array }>;
@@ -20,4 +21,15 @@ export function reportsOf(reports: ReportedStates, { index, format, hash }: Chec
     .filter(([, { said }]) => said.index === index && said.format === format && said.hash === hash)
     .sort(([a], [b]) => a - b)
     .map(([, { command }]) => command);
+}
+
+/** Agreed checkpoints that this node holds and has not compared yet, by ascending index. */
+export type Certified = Map<number, { readonly agreed: Checkpoint; readonly reports: readonly Uint8Array[] }>;
+
+/** Saves the reports of an agreed checkpoint, since those of the next one may replace them before this node has its own hash. */
+export function keepCertificate(certified: Certified, all: ReportedStates, agreed: Checkpoint): void {
+  if (agreed.format !== reportFormat) return;
+  const reports = reportsOf(all, agreed);
+  if (reports.length > (certified.get(agreed.index)?.reports.length ?? 0))
+    certified.set(agreed.index, { agreed, reports });
 }

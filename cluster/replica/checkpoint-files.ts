@@ -1,4 +1,4 @@
-/** The files of a node's checkpoints: `checkpoint` is the last agreed one, next to the newest one until validators agree on that. */
+/** The files of a node's checkpoints: `checkpoint` is the last agreed one, next to newer ones that wait for their hash or for agreement. */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Sink } from "../../actors/applier/checkpoints.ts";
@@ -6,6 +6,7 @@ import { placeOf, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { because } from "../../config/files/because.ts";
 import {
   type CheckpointWriter,
+  type Content,
   createCheckpointWriter,
   fileOfIndex,
   type Rest,
@@ -18,86 +19,75 @@ import { encodeManifest, encodeSnapshotHead, rootOf } from "../../wire/snapshot.
 import type { Checked, LogIndex } from "../../wire/types.ts";
 
 export type CheckpointFiles = {
-  /** Writes the state at a checkpoint, and drops an earlier one that was not agreed on. */
+  /** Writes the state at a checkpoint, and drops earlier ones if too many wait. */
   readonly begin: (index: number) => Sink;
+  /** True from `begin` until this checkpoint is kept, is dropped or has failed. */
+  readonly holds: (index: number) => boolean;
   /** True from `begin` until the newest checkpoint has its hash, or has failed. */
   readonly isHashing: () => boolean;
   /**
-   * To be called when validators agree on the newest checkpoint: the next start begins with it. With the signed commands in which they
+   * To be called when validators agree on a checkpoint: the next start begins with it. With the signed commands in which they
    * report it, other nodes can get it as a snapshot.
    */
   readonly keep: (index: number, certificate?: readonly Uint8Array[]) => void;
-  /** Keeps the newest checkpoint for inspection if validators agree on a different state; returns its file, or why it is lost. */
+  /** Keeps a checkpoint for inspection if validators agree on a different state; returns its file, or why it is lost. */
   readonly setAside: (index: number) => Checked<string>;
-  /** Drops a checkpoint that was not agreed on. Its open file would otherwise fail the thread at a garbage collection. */
+  /** Drops the checkpoints that were not agreed on. Their open files would otherwise fail the thread at a garbage collection. */
   readonly close: () => Promise<void>;
 };
 
+/** A checkpoint that is not agreed on yet. */
+type Held = {
+  readonly index: number;
+  readonly writer: CheckpointWriter;
+  hashed: { readonly manifest: Uint8Array; readonly bytes: number } | undefined;
+};
+
+type Files = {
+  readonly onHashed: (index: number, hash: Uint8Array, plainHash: Uint8Array) => void;
+  readonly warn: (text: string) => void;
+  /** The oldest first. */
+  held: readonly Held[];
+  lastAgreed: Held | undefined;
+  /** Agreed checkpoints replace the file one after the other, so that the newest one stays. */
+  keeping: Promise<void>;
+  dropping: Promise<unknown>;
+};
+
+/** Small states can follow each other faster than validators agree, so several may wait. Of larger ones, only the last waits. */
+const hashedMax = 8;
+const smallBytesMax: number = 8 * 1024 * 1024;
+
 export function createCheckpointFiles(
   path: string,
-  hashed: (index: number, hash: Uint8Array, plainHash: Uint8Array) => void,
-  warn: (text: string) => void,
+  onHashed: Files["onHashed"],
+  warn: Files["warn"],
   rest?: Rest,
 ): CheckpointFiles {
-  let newest: CheckpointWriter | undefined;
-  /** The last writer that has ended, with or without a hash. */
-  let ended: CheckpointWriter | undefined;
-  let manifest: Uint8Array | undefined;
-  let keeping: Promise<void> | undefined;
+  const done = Promise.resolve();
+  const files: Files = { onHashed, warn, held: [], lastAgreed: undefined, keeping: done, dropping: done };
   removeUnfinished(path);
   return {
     begin: (index) => {
-      void newest?.discard();
+      makeRoom(files);
       const writer = createCheckpointWriter(path, snapshotFormat, index, rest);
-      newest = writer;
-      return {
-        write: writer.write,
-        isBusy: writer.isBusy,
-        end: (head) => {
-          writer.end(head).then(
-            (content) => {
-              if (newest !== writer) return;
-              manifest = encodeManifest({ ...placeOf(head), format: snapshotFormat, ...content });
-              const root = rootOf(sha256, manifest);
-              // Outside of the promise, an actor's error ends the node.
-              setImmediate(() => {
-                if (newest !== writer) return;
-                ended = writer;
-                hashed(index, root, content.hash);
-              });
-            },
-            (error) => {
-              if (newest !== writer) return;
-              ended = writer;
-              warn(`the state at index ${index} is not compared: ${because(error)}`);
-            },
-          );
-          return undefined;
-        },
-      };
+      const begun: Held = { index, writer, hashed: undefined };
+      files.held = [...files.held, begun];
+      return { write: writer.write, isBusy: writer.isBusy, end: (head) => void finish(files, begun, head) };
     },
-    isHashing: () => newest !== undefined && newest !== ended,
-    keep: (index, certificate) => {
-      const writer = newest;
-      newest = undefined;
-      if (writer === undefined) return;
-      const head = manifest && certificate?.length && encodeSnapshotHead({ manifest, certificate });
-      const offer = async (file: string): Promise<void> => {
-        if (!head) return;
-        await keepSnapshot(file, index as LogIndex, head).catch((error) =>
-          warn(`other nodes do not get the state at index ${index} here: ${because(error)}`),
-        );
-      };
-      // The certificate comes first, so that no crash leaves a checkpoint without its proof.
-      keeping = writer.keep(offer).catch((error) => {
-        warn(`the state at index ${index} is not kept: ${because(error)}; the next start takes longer`);
-        return writer.discard();
-      });
+    holds: (index) => files.held.some((held) => held.index === index),
+    isHashing: () => files.held.some(({ hashed }) => hashed === undefined),
+    keep: (index, certificate = []) => {
+      const agreed = files.held.find((held) => held.index === index);
+      if (agreed === undefined) return;
+      files.held = files.held.filter((held) => held !== agreed);
+      drop(files, (held) => held.index < index);
+      files.lastAgreed = agreed;
+      files.keeping = files.keeping.then(() => keep(files, agreed, certificate));
     },
     close: async () => {
-      const writer = newest;
-      newest = undefined;
-      await Promise.allSettled([writer?.discard(), keeping]);
+      drop(files, () => true);
+      await Promise.all([files.dropping, files.keeping]);
     },
     setAside: (index) => {
       const aside = join(dirname(path), `diverged-${index}`);
@@ -109,6 +99,63 @@ export function createCheckpointFiles(
       }
     },
   };
+}
+
+/** The oldest checkpoint without a hash goes on. If each new one replaced it, a busy node might never finish any. */
+function makeRoom(files: Files): void {
+  const hashing = files.held.find(({ hashed }) => hashed === undefined);
+  const hashed = files.held.filter((held) => held.hashed !== undefined);
+  const areSmall = hashed.every((held) => (held.hashed?.bytes ?? 0) <= smallBytesMax);
+  const waiting = hashed.slice(areSmall ? -hashedMax : -1);
+  drop(files, (held) => held !== hashing && !waiting.includes(held));
+}
+
+function drop(files: Files, isDropped: (held: Held) => boolean): void {
+  const discarded = files.held.filter(isDropped).map(discard);
+  files.held = files.held.filter((held) => !isDropped(held));
+  files.dropping = files.dropping.then(() => Promise.all(discarded));
+}
+
+/** The next start deletes a file that cannot be deleted now. */
+function discard({ writer }: Held): Promise<void> {
+  return writer.discard().catch(() => undefined);
+}
+
+function finish(files: Files, ended: Held, head: Uint8Array): void {
+  const { index, writer } = ended;
+  const report = (content: Content): void => {
+    if (!files.held.includes(ended)) return;
+    const manifest = encodeManifest({ ...placeOf(head), format: snapshotFormat, ...content });
+    ended.hashed = { manifest, bytes: content.length };
+    // The applier needs its hashes in the order of the log.
+    drop(files, (held) => held.index < index && held.hashed === undefined);
+    files.onHashed(index, rootOf(sha256, manifest), content.hash);
+  };
+  writer.end(head).then(
+    // Outside of the promise, an actor's error ends the node.
+    (content) => setImmediate(report, content),
+    (error) => {
+      if (!files.held.includes(ended)) return;
+      drop(files, (held) => held === ended);
+      files.warn(`the state at index ${index} is not compared: ${because(error)}`);
+    },
+  );
+}
+
+function keep({ lastAgreed, warn }: Files, agreed: Held, certificate: readonly Uint8Array[]): Promise<void> {
+  if (agreed !== lastAgreed) return discard(agreed);
+  const { index, writer, hashed } = agreed;
+  const offer = async (file: string): Promise<void> => {
+    if (hashed === undefined || certificate.length === 0) return;
+    await keepSnapshot(file, index as LogIndex, encodeSnapshotHead({ manifest: hashed.manifest, certificate })).catch(
+      (error) => warn(`other nodes do not get the state at index ${index} here: ${because(error)}`),
+    );
+  };
+  // The certificate comes first, so that no crash leaves a checkpoint without its proof.
+  return writer.keep(offer).catch((error) => {
+    warn(`the state at index ${index} is not kept: ${because(error)}; the next start takes longer`);
+    return discard(agreed);
+  });
 }
 
 /** The indexes of the agreed checkpoints from which a start can go on, the newest first. */

@@ -3,7 +3,7 @@
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
-import { restMs } from "../../actors/applier/encode-state.ts";
+import { hashingRestMs } from "../../actors/applier/encode-state.ts";
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
@@ -103,7 +103,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
       checkpointFile,
       (index, hash, plainHash) => shell.deliver({ kind: "hashed", index, hash, plainHash }),
       warn,
-      (workedMs) => restMs(runningIn(progress).state.pace, workedMs, performance.now()),
+      (workedMs) => hashingRestMs(runningIn(progress).state.pace, workedMs, performance.now()),
     ),
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
@@ -266,6 +266,7 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
       startHasher: (queue: LeafQueue) => void startHasher(own.setup.name, queue),
     }),
     checkpoint: own.files.begin,
+    holdsCheckpoint: own.files.holds,
     hashState: own.hashes.begin,
     hashFailed: (index, error) => {
       own.warn(`the state at index ${index} has no hash: ${because(error)}`);
@@ -276,7 +277,7 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
       noteAgreement(own.setup.dataFolder, index);
       own.files.keep(index, reports);
     },
-    diverged: (index, isNewest, hashes) => stopDiverged(own, index, isNewest, hashes),
+    diverged: (index, isHeld, hashes) => stopDiverged(own, index, isHeld, hashes),
     now: () => performance.now(),
     later: own.timer.within,
   };
@@ -290,12 +291,12 @@ function declareCost({ shell }: HostState, { versions }: NodeStateMachine): void
 function stopDiverged(
   { checkpointFile, files, setup }: HostState,
   index: number,
-  isNewest: boolean,
+  isHeld: boolean,
   { own, agreed }: Hashes,
 ): never {
   // The checkpoint that this node started from may be the cause.
   forgetCheckpoint(checkpointFile);
-  const kept = isNewest ? files.setAside(index) : undefined;
+  const kept = isHeld ? files.setAside(index) : undefined;
   const difference = { index, ownHash: hexOf(own), agreedHash: hexOf(agreed), dump: kept?.ok ? kept.value : "" };
   const next = noteDifference(setup.dataFolder, difference)
     ? "This is the second time, so the node leaves the cluster"

@@ -126,6 +126,7 @@ export function openReplicaState(options: Options): ReplicaState {
       },
     },
     checkpoint: files.begin,
+    holdsCheckpoint: files.holds,
     hashState: hashes.begin,
     agreed: files.keep,
     warn,

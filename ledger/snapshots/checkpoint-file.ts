@@ -11,7 +11,7 @@ import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import { type Checked, sameBytes } from "../../wire/types.ts";
 
@@ -20,7 +20,10 @@ export const headBytes = 36;
 const blockBytes: number = 1024 * 1024;
 /** A part of a chunk that takes less than a millisecond to hash. */
 const hashedBytes: number = chunkBytesMax / 4;
-const waitingBytesMax: number = 16 * blockBytes;
+const waitingBlocksMax = 16;
+const waitingBytesMax: number = waitingBlocksMax * blockBytes;
+/** Bytes that are read at a time for hashing. On a busy thread, each operation on the file waits for a batch of commands. */
+const readBytes: number = 16 * hashedBytes;
 
 /** What was written, without the file's own head. */
 export type Content = {
@@ -50,8 +53,8 @@ export type CheckpointWriter = {
   readonly discard: () => Promise<void>;
 };
 
-/** Returns the milliseconds to wait after hashing for `workedMs`, so that commands come first. */
-export type Rest = (workedMs: number) => number;
+/** Returns the milliseconds to wait after hashing for `workedMs`, so that commands come first; undefined to go on at once. */
+export type Rest = (workedMs: number) => number | undefined;
 
 /** Starts writing a new checkpoint under a temporary name next to `path`. */
 export function createCheckpointWriter(path: string, format: number, index: number, rest?: Rest): CheckpointWriter {
@@ -59,6 +62,7 @@ export function createCheckpointWriter(path: string, format: number, index: numb
   let pieces: Uint8Array[] = [];
   let gathered = 0;
   let waiting = 0;
+  const blocks: Uint8Array[] = [];
   let size = headBytes;
   // The operations on the file, each after the one before.
   const opened = open(name, "w+");
@@ -74,17 +78,25 @@ export function createCheckpointWriter(path: string, format: number, index: numb
     last.catch(() => undefined);
   }
 
+  /** Writes the waiting blocks together, since a busy thread starts only one operation between two batches. */
+  function writeBlocks(file: FileHandle): Promise<void> {
+    const next = blocks.splice(0, waitingBlocksMax);
+    const bytes = (next.length === 1 && next[0]) || Buffer.concat(next);
+    size += bytes.length;
+    return writeAll(file, bytes, size - bytes.length);
+  }
+
   function flush(): void {
     const block = Buffer.concat(pieces);
-    const at = size;
     pieces = [];
     gathered = 0;
-    size += block.length;
+    blocks.push(block);
     waiting += block.length;
-    then((file) => writeAll(file, block, at));
+    then(async (file) => blocks[0] === block && writeBlocks(file));
     // Also after a failure: otherwise the writer would stay busy, and never reach `end`.
     const release = (): void => {
       waiting -= block.length;
+      if (blocks[0] === block) blocks.shift();
     };
     last.then(release, release);
   }
@@ -133,6 +145,12 @@ async function writeAll(file: FileHandle, bytes: Uint8Array, start: number): Pro
   }
 }
 
+async function readAll(file: FileHandle, into: Uint8Array, start: number): Promise<void> {
+  const { bytesRead } = await file.read(into, 0, into.length, start);
+  // Short reads do not happen in files, except at their ends.
+  if (bytesRead < into.length) throw new Error("the file is shorter than what was written");
+}
+
 /** The first bytes of a file whose content has this hash. */
 export function headOf(format: number, hash: Uint8Array): Uint8Array {
   const head = new Uint8Array(headBytes);
@@ -145,21 +163,25 @@ export function headOf(format: number, hash: Uint8Array): Uint8Array {
 export async function hashesOf(file: FileHandle, length: number, rest?: Rest): Promise<Content> {
   const whole = createHash("sha256");
   const chunkHashes = new Uint8Array(32 * Math.ceil(length / chunkBytesMax));
-  const piece = new Uint8Array(hashedBytes);
+  const block = new Uint8Array(Math.min(readBytes, length));
   let chunk = createHash("sha256");
-  let restMs = 0;
+  let workedMs = 0;
+  let restMs: number | undefined;
   for (let at = 0; at < length; ) {
-    const reading = file.read(piece, 0, Math.min(hashedBytes, length - at), headBytes + at);
-    // Both at once, since each wait may last as long as a batch of expensive commands.
-    const [{ bytesRead }] = await Promise.all([reading, restMs > 0 && sleep(restMs)]);
-    // Short reads do not happen in files, except at their ends.
-    if (bytesRead < Math.min(hashedBytes, length - at)) throw new Error("the file is shorter than what was written");
-    const bytes = piece.subarray(0, bytesRead);
+    const offset = at % readBytes;
+    if (offset === 0 || restMs !== undefined) {
+      const reading = offset === 0 && readAll(file, block.subarray(0, length - at), headBytes + at);
+      // Both at once, since each wait may last as long as a batch of expensive commands.
+      await Promise.all([reading, restMs ? sleep(restMs) : nextTurn()]);
+      if (restMs !== undefined) workedMs = 0;
+    }
+    const bytes = block.subarray(offset, offset + Math.min(hashedBytes, length - at));
     const startedAt = performance.now();
     whole.update(bytes);
     chunk.update(bytes);
-    restMs = rest?.(performance.now() - startedAt) ?? 0;
-    at += bytesRead;
+    workedMs += performance.now() - startedAt;
+    restMs = rest === undefined ? 0 : rest(workedMs);
+    at += bytes.length;
     if (at % chunkBytesMax !== 0 && at < length) continue;
     chunkHashes.set(chunk.digest(), 32 * (Math.ceil(at / chunkBytesMax) - 1));
     chunk = createHash("sha256");

@@ -7,10 +7,12 @@ import {
   createCheckpoints,
   gasBetweenMin,
 } from "../../actors/applier/checkpoints.ts";
+import { hashingRestMs } from "../../actors/applier/encode-state.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type FrozenStateMachine, reportFormat } from "../../actors/applier/snapshot.ts";
 import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { fileInMemory, frozen, idleIo, sinkInto } from "./echo-machine.ts";
@@ -300,4 +302,43 @@ test("a missed checkpoint is not fetched while a later one is being hashed", (t)
   // A newer checkpoint has replaced that one before its hash was known.
   checkpoints.hashing = 300;
   t.is(missedAfter(200), 200);
+});
+
+test("after a long batch, encoding and hashing get a quarter of its time", (t) => {
+  const taken = { pieces: 0 };
+  const { state } = bench(undefined, { freeze: () => inPieces(500, taken) });
+  // Each entry takes a millisecond, and each piece a quarter.
+  Object.assign(state.io, { now: () => state.appliedIndex + taken.pieces / 4 });
+  receive(state, { kind: "apply", segments: [log(1, 50)] });
+  receive(state, { kind: "drained" });
+  receive(state, { kind: "later" });
+  t.is(taken.pieces, 50);
+  t.is(hashingRestMs(state.pace, 12, state.io.now()), undefined);
+  t.is(hashingRestMs(state.pace, 13, state.io.now()), 25);
+});
+
+test("a checkpoint whose hash comes after the next agreement is still compared, and kept with its own reports", (t) => {
+  const reportOf = (index: number): Checkpoint => ({ index, format: reportFormat, hash: "a".repeat(32) });
+  const hashLate = (hash: string): unknown[] => {
+    const one = bench();
+    const kept: unknown[] = [];
+    Object.assign(one.state.io, {
+      checkpoint: () => ({ ...sinkInto(), end: () => undefined }),
+      holdsCheckpoint: () => true,
+      agreed: (index: number, reports: Uint8Array[]) => kept.push(index, ...reports.map(reportCodec.decode)),
+    });
+    for (const index of [50, 100]) {
+      apply(one, log(one.state.appliedIndex + 1, index));
+      one.agreed = reportOf(index);
+      const data = reportCodec.encode({ kind: "state", ...one.agreed });
+      const { entries, ...place } = log(index + 1, index + 1);
+      entries.clients[0] = validatorClientsFrom;
+      for (const ends of [entries.ends, entries.payloadEnds]) ends[0] = data.length;
+      apply(one, { ...place, entries: { ...entries, data } });
+    }
+    receive(one.state, { kind: "hashed", index: 50, hash: Buffer.from(hash), plainHash: Buffer.from(hash) });
+    return kept;
+  };
+  t.deepEqual(hashLate("a".repeat(32)), [50, { kind: "state", ...reportOf(50) }]);
+  t.throws(() => hashLate("b".repeat(32)), { message: "diverged at 50, with its state" });
 });

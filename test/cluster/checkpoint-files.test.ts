@@ -1,8 +1,9 @@
-import { mkdtempDisposableSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import test from "ava";
-import { createCheckpointFiles } from "../../cluster/replica/checkpoint-files.ts";
+import { createCheckpointFiles, keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import type { LogIndex } from "../../wire/types.ts";
 
 // A volume's replica waits meanwhile, so it would hang if a failure did not end this.
@@ -23,4 +24,27 @@ test("a checkpoint counts as hashing until it has its hash, or has failed", asyn
   t.regex(String(await write(20)), /the state at index 20 is not compared/);
   t.false(files.isHashing());
   await files.close();
+});
+
+test("checkpoints are hashed and kept although a new one begins in each turn, and few of them wait", async (t) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "juno-checkpoint-"));
+  const begun: number[] = [];
+  const hashed: number[] = [];
+  const files = createCheckpointFiles(join(folder.path, "checkpoint"), (index) => hashed.push(index), t.fail);
+  while (hashed.length < 12) {
+    const index = begun.push(begun.length + 1);
+    const head = Buffer.alloc(40);
+    head.writeBigUInt64BE(BigInt(index));
+    files.begin(index).end(head);
+    t.true(index < 10_000, "none finishes");
+    t.true(begun.filter(files.holds).length <= 10);
+    // Like a batch of commands, this blocks the thread while one operation on each file ends.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
+    await nextTurn();
+  }
+  files.keep(hashed[9]);
+  files.keep(hashed[10]);
+  await files.close();
+  t.deepEqual(keptCheckpoints(folder.path), [hashed[10]]);
+  t.deepEqual(readdirSync(folder.path), ["checkpoint"]);
 });

@@ -294,3 +294,17 @@ test("a checkpoint's writer does not stay busy after a failure", async (t) => {
   await t.throwsAsync(writer.end(new Uint8Array()), { code: "ENOENT" });
   t.false(writer.isBusy());
 });
+
+test("a checkpoint that is written and hashed in large steps has the same bytes and hashes", async (t) => {
+  const path = join(folderFor(t), "checkpoint");
+  const writer = createCheckpointWriter(path, 1, 8, () => undefined);
+  const pieces = Array.from({ length: 19 }, (_, i) => state.subarray(i, 1_100_000));
+  for (const piece of pieces) writer.write(piece);
+  const written = await writer.end(state.subarray(0, 50));
+  await writer.keep();
+  const found = readCheckpoint(path, 1, ({ length, read }, content) => [
+    content,
+    Buffer.concat(pieces).equals(read(0, length)),
+  ]);
+  t.deepEqual(found, { ok: true, value: [written, true] });
+});
