@@ -37,6 +37,8 @@ export type Config = {
   readonly heartbeatTicks: number;
   readonly electionTimeoutTicksMin: number;
   readonly electionTimeoutTicksMax: number;
+  /** After a start, how long a node that all validators have greeted waits for a leader. Default: its election timeout. */
+  readonly firstLeaderTicks?: number;
   /** How much later each further rank may become a candidate. */
   readonly candidateDelayTicks: number;
   /** Upper limit of the allowance for late commands (suspicion.ts). */
@@ -176,6 +178,8 @@ export type State = {
   /** The highest term this node has asked for, until that request is forgotten. */
   askedTerm: Term;
   deadlineTick: number;
+  /** The end of `firstLeaderTicks`; 0 until that wait begins. */
+  firstLeaderTick: number;
   /** The last progress, or start of a term or leader: the election timer counts from here. */
   restartedTick: number;
   /** How often the timer has fired since the last progress; at least 1 once a term has failed. */
@@ -241,6 +245,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     timeoutCertificate: undefined,
     askedTerm: durable.term,
     deadlineTick: 0,
+    firstLeaderTick: 0,
     restartedTick: 0,
     backoff: 0,
     failedTerms: 0,

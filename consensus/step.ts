@@ -43,7 +43,9 @@ import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
 import { countWork, watchLeader } from "./suspicion.ts";
 import {
+  awaitFirstLeader,
   forgetOldTimeouts,
+  isFirstLeaderMissing,
   isLeaderGone,
   joinOthers,
   onDisconnected,
@@ -102,6 +104,7 @@ function react(state: State, event: Event): Effect[] {
       return askAhead(state, event.node);
     case "greeted":
       onGreeted(state, event.node);
+      awaitFirstLeader(state);
       return repeatFor(state, event.node);
     case "disconnected":
       return onDisconnected(state, event.node);
@@ -144,7 +147,8 @@ function onTick(state: State, lag: number): Effect[] {
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
-  if (state.tick >= state.deadlineTick || isLeaderGone(state)) effects.push(...onTimerFired(state));
+  if (state.tick >= state.deadlineTick || isLeaderGone(state) || isFirstLeaderMissing(state))
+    effects.push(...onTimerFired(state));
   return [...effects, ...watchLeader(state, lag), ...joinOthers(state)];
 }
 

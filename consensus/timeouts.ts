@@ -36,6 +36,20 @@ export function onGreeted({ role, tick, config }: State, node: NodeId): void {
   if (tick - role.closed.tick <= config.heartbeatTicks) role.closed = undefined;
 }
 
+/** Once all other validators have greeted a restarted node, any leader has a connection to it, and its heartbeat comes soon. */
+export function awaitFirstLeader(state: State): void {
+  const { config, validators, greetings, tick } = state;
+  if (config.firstLeaderTicks === undefined || state.firstLeaderTick > 0) return;
+  if (validators.every((node) => node === config.self || greetings.has(node)))
+    state.firstLeaderTick = tick + config.firstLeaderTicks;
+}
+
+/** True at the tick at which that heartbeat is overdue, as it is after a restart of the whole cluster. */
+export function isFirstLeaderMissing(state: State): boolean {
+  const isAsStarted = state.enteredTick === 0 && state.backoff === 0;
+  return state.tick === state.firstLeaderTick && isAsStarted && leaderOf(state) === undefined;
+}
+
 /** The leader's connection has just closed, and now its address refuses one: its process has ended, so no heartbeat is waited for. */
 export function onRefused(state: State, node: NodeId): Effect[] {
   const { role, term, tick, config } = state;

@@ -94,6 +94,7 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     heartbeatTicks: ticks(setup.heartbeatMs),
     electionTimeoutTicksMin: scaled(setup.electionTimeoutMs[0]),
     electionTimeoutTicksMax: scaled(setup.electionTimeoutMs[1]),
+    firstLeaderTicks: ticks(Math.max(setup.electionTimeoutMs[0], 3 * setup.heartbeatMs)),
     candidateDelayTicks: scaled(setup.candidateDelayMs),
     fairnessTimeoutTicks: scaled(setup.fairnessTimeoutMs),
     windowBatches: setup.windowBatches,

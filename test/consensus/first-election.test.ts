@@ -2,7 +2,19 @@
 import test from "ava";
 import { step } from "../../consensus/step.ts";
 import type { NodeId, Term } from "../../wire/types.ts";
-import { config, core, following, genesis, point, signature, ticks, timeoutCertificate } from "./bench.ts";
+import {
+  append,
+  config,
+  core,
+  following,
+  genesis,
+  messages,
+  point,
+  proof,
+  signature,
+  ticks,
+  timeoutCertificate,
+} from "./bench.ts";
 
 /** Ticks for which the validator of rank 1 waits in the first election of a configuration that begins at this term and index. */
 function rivalDelay(originTerm: number, originIndex: number, askingRanks = [0, 1, 2]): number {
@@ -45,4 +57,19 @@ test("a node that has only joined the others agrees with them on when a candidat
     [4, 4],
     [8, 8],
   ]);
+});
+
+test("a restarted node asks for a term early only if all validators have greeted it and none leads", (t) => {
+  const askedAt = (greeters: readonly number[], hasLeader = false): number => {
+    const timers = { electionTimeoutTicksMin: 80, electionTimeoutTicksMax: 80, firstLeaderTicks: 10 };
+    const state = core(timers, { term: 1 as Term });
+    if (hasLeader) step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+    ticks(state, 5);
+    for (const node of greeters) step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom: 0 });
+    while (state.tick < 100) if (messages(ticks(state, 1)).includes("TO(2) to everyone")) break;
+    return state.tick;
+  };
+  t.is(askedAt([1, 2, 3]), 15);
+  t.is(askedAt([2, 3]), 80);
+  t.is(askedAt([1, 2, 3], true), 80);
 });
