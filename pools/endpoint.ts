@@ -1,10 +1,10 @@
-/** Adapts a MessagePort of Node.js to Comlink, whose own adapter has types that do not fit. */
-import type { MessagePort } from "node:worker_threads";
+/** Adapts a MessagePort or Worker of Node.js to Comlink, whose own adapter has types that do not fit. */
+import type { MessagePort, Worker } from "node:worker_threads";
 import type { Endpoint } from "comlink";
 
 type Listener = Parameters<Endpoint["addEventListener"]>[1];
 
-export function endpointOf(port: MessagePort): Endpoint {
+export function endpointOf(port: MessagePort | Worker): Endpoint {
   const wrapped = new Map<Listener, (data: unknown) => void>();
   return {
     postMessage: (message, transfer) => port.postMessage(message, transfer as never),
@@ -22,6 +22,6 @@ export function endpointOf(port: MessagePort): Endpoint {
       if (handle !== undefined) port.off("message", handle);
       wrapped.delete(listener);
     },
-    start: () => port.start(),
+    start: () => "start" in port && port.start(),
   };
 }

@@ -3,16 +3,16 @@
  * does at any other read. The file `damaged` then has the index, so that the next start refuses the store at once.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { extname, join } from "node:path";
-import { Worker } from "node:worker_threads";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { because } from "../../config/files/because.ts";
 import { restoreAdvice } from "../../ledger/sqlite.ts";
-import type { Flaw } from "../../ledger/store/check-log.ts";
+import type { History } from "../../ledger/store/check-history.ts";
+import type { Flaw, LogEnd } from "../../ledger/store/check-log.ts";
 import type { Store } from "../../ledger/store/store.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
 import { keptCheckpoints } from "../replica/checkpoint-files.ts";
 import type { NodeSetup, Note } from "./boot.ts";
-import type { FromHistory, HistoryBoot } from "./history-thread.ts";
+import { runUpkeep, type UpkeepQueue } from "./upkeep-queue.ts";
 
 type Setup = Pick<NodeSetup, "name" | "dataFolder" | "storeFile">;
 
@@ -45,30 +45,42 @@ function checkpointIndexIn(dataFolder: string): number {
 export function startHistoryCheck(
   setup: Setup,
   store: Pick<Store, "uncheckedHistory">,
+  queue: UpkeepQueue,
   onNote: (note: Note) => void,
 ): () => Promise<void> {
   const history = store.uncheckedHistory();
   if (history === undefined) return async () => undefined;
-  const { name, storeFile } = setup;
-  let worker: Worker | undefined;
-  const timer = setTimeout(() => {
-    worker = new Worker(new URL(`./history-thread${extname(import.meta.filename)}`, import.meta.url), {
-      name: `${name}/history`,
-      workerData: { name, storeFile, history } satisfies HistoryBoot,
-      resourceLimits: threadMemory,
-    });
-    worker.once("message", (end: FromHistory) => {
-      if (end !== "done") stopDamaged(setup, end);
-      onNote({ level: "info", text: "the old entries of the log are intact", facts: { upTo: history.last } });
-    });
-    worker.once("error", (error) => {
+  const stopping = new AbortController();
+  const checked = findFlaw(setup, history, queue, stopping.signal).then(
+    (flaw) => {
+      // Outside of the promise, the error ends the node.
+      if (flaw !== undefined) setImmediate(stopDamaged, setup, flaw);
+      else onNote({ level: "info", text: "the old entries of the log are intact", facts: { upTo: history.last } });
+    },
+    (error) => {
+      if (stopping.signal.aborted) return;
       onNote({ level: "warn", text: `the old entries of the log are not checked: ${because(error)}`, facts: {} });
-    });
-  }, delayMs);
+    },
+  );
   return async () => {
-    clearTimeout(timer);
-    await worker?.terminate();
+    stopping.abort();
+    await checked;
   };
+}
+
+async function findFlaw(
+  { storeFile }: Setup,
+  history: History,
+  queue: UpkeepQueue,
+  signal: AbortSignal,
+): Promise<Flaw | undefined> {
+  await setTimeout(delayMs, undefined, { signal });
+  for (let reached: LogEnd | undefined; ; ) {
+    const next = await runUpkeep(queue, signal, async (jobs) => jobs.check(storeFile, history, reached));
+    if (next === "done") return undefined;
+    if ("reason" in next) return next;
+    reached = next;
+  }
 }
 
 /** Records the index for the next start, and throws. To be called where an error ends the node. */

@@ -19,6 +19,7 @@ import type { Boot, LogControl, Note } from "./boot.ts";
 import { loadFromCheckpoint, startHistoryCheck } from "./history-check.ts";
 import { archiveFolderOf, startPruning } from "./pruning.ts";
 import { sharedPart } from "./shared-parts.ts";
+import { createUpkeepQueue } from "./upkeep-queue.ts";
 
 /**
  * Entries in one answer to a node that catches up. Each answer waits for its turn on every thread between two nodes; with fewer entries,
@@ -125,7 +126,11 @@ export function host({ setup, ports, notes, shared }: Boot): LogControl {
     beginUpkeep: async () => {
       if (store === undefined) throw new Error("upkeep before the store is open");
       const onNote = (note: Note): void => notes.postMessage(note);
-      upkeep = [startPruning(setup, store, onNote), startHistoryCheck(setup, store, onNote)];
+      shared.upkeep ??= createUpkeepQueue(shared.owner);
+      upkeep = [
+        startPruning(setup, store, shared.upkeep, onNote),
+        startHistoryCheck(setup, store, shared.upkeep, onNote),
+      ];
     },
     replay: async (from, to) => {
       if (store === undefined) throw new Error("replay before the store is open");

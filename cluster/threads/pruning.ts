@@ -3,17 +3,15 @@
  * then leave the store a few at a time.
  */
 
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { Worker } from "node:worker_threads";
 import { because } from "../../config/files/because.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
 import type { Store } from "../../ledger/store/store.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { keptCheckpoints } from "../replica/checkpoint-files.ts";
-import type { ArchiveBoot, FromArchive } from "./archive-thread.ts";
 import type { NodeSetup, Note } from "./boot.ts";
+import { runUpkeep, type UpkeepQueue } from "./upkeep-queue.ts";
 
 type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries" | "archiveFolder">;
 
@@ -34,6 +32,7 @@ export function archiveFolderOf({ archiveFolder, dataFolder, name, cluster }: Se
 export function startPruning(
   setup: Setup,
   store: Pick<Store, "prune" | "commitIndex">,
+  queue: UpkeepQueue,
   onNote: (note: Note) => void,
 ): () => Promise<void> {
   if (setup.keepEntries === 0) return async () => undefined;
@@ -46,8 +45,10 @@ export function startPruning(
     const [checkpoint = 0] = kept;
     if (checkpoint <= doneFor || checkpoint > store.commitIndex || performance.now() < retryAt) return;
     const upTo = prunePoint(kept, store.commitIndex, setup.keepEntries);
+    const { cluster, dataFolder, storeFile } = setup;
+    const job = { cluster, dataFolder, storeFile, upTo, folder: archiveFolderOf(setup) };
     while (upTo > 0 && !stopping.signal.aborted) {
-      const archive = await archiveOnThread({ ...setup, upTo, folder: archiveFolderOf(setup) }, stopping.signal);
+      const archive = await runUpkeep(queue, stopping.signal, (jobs) => jobs.archive(job));
       if (archive === undefined) break;
       const { last, file } = archive;
       while (!stopping.signal.aborted && pruneSome(store, last) < last) await setTimeout(pauseMs);
@@ -88,22 +89,4 @@ function pruneSome(store: Pick<Store, "prune">, limit: LogIndex): LogIndex {
     });
     throw error;
   }
-}
-
-function archiveOnThread(boot: ArchiveBoot, stop: AbortSignal): Promise<FromArchive> {
-  const { name, cluster, dataFolder, storeFile, upTo, folder } = boot;
-  const workerData: ArchiveBoot = { name, cluster, dataFolder, storeFile, upTo, folder };
-  const worker = new Worker(new URL(`./archive-thread${extname(import.meta.filename)}`, import.meta.url), {
-    name: `${name}/archive`,
-    workerData,
-    resourceLimits: threadMemory,
-  });
-  const end = (): void => void worker.terminate();
-  stop.addEventListener("abort", end, { once: true });
-  return new Promise<FromArchive>((resolve, reject) => {
-    worker.once("message", resolve);
-    worker.once("error", reject);
-    // After a message, this has no effect.
-    worker.once("exit", () => reject(new Error("the thread that copies them has ended")));
-  }).finally(() => stop.removeEventListener("abort", end));
 }

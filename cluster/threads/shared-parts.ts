@@ -6,6 +6,7 @@ import type { Engine, EngineName } from "../../pools/engine.ts";
 import type { VerifierPool } from "../../pools/piscina-verifier.ts";
 import type { ReaderThread } from "./reader-link.ts";
 import type { SignedThreads } from "./signed-pool.ts";
+import type { UpkeepQueue } from "./upkeep-queue.ts";
 
 export type SharedParts = {
   /** The first part of the names of further threads. */
@@ -15,10 +16,11 @@ export type SharedParts = {
   readonly verifiers: Map<string, Promise<VerifierPool>>;
   readonly signed: Map<string, SignedThreads>;
   reader: ReaderThread | undefined;
+  upkeep: UpkeepQueue | undefined;
 };
 
 export function createSharedParts(owner: string): SharedParts {
-  return { owner, engines: new Map(), verifiers: new Map(), signed: new Map(), reader: undefined };
+  return { owner, engines: new Map(), verifiers: new Map(), signed: new Map(), reader: undefined, upkeep: undefined };
 }
 
 /** The part with this key, which `start` makes if there is none yet. */

@@ -88,6 +88,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "ledger/faults/{disk-faults,power-cuts}",
       "pools/{simd,wasm-build}",
       "processes/neighbours",
+      "processes/second-start",
       "transport/{nngcat,tls}",
     ],
     together: [
