@@ -2,8 +2,9 @@
 import { type ComponentChild, h } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
+import { keptSeconds } from "../../cluster/status/commit-rate.ts";
 import { count } from "./format.ts";
-import { type History, type Mark, shownSeconds } from "./history.ts";
+import { curveOf, type History, headlineRate, type Mark } from "./history.ts";
 import { type Look, Plot } from "./plot.ts";
 
 const markRowPx = 15;
@@ -12,16 +13,12 @@ const markRows = 2;
 export function Chart({ history }: { readonly history: History }): ComponentChild {
   const marks = useRef<readonly Mark[]>([]);
   marks.current = history.marks;
-  const data = useMemo(() => dataOf(history), [history]);
-  const { rates } = history;
-  const now = rates.at(-1) ?? 0;
-  const most = Math.max(0, ...rates.map((rate) => rate ?? 0));
-  const summary = `Commands per second over the last two minutes: now ${count(now)}, at most ${count(most)}`;
+  const data = useMemo(() => curveOf(history), [history]);
+  const now = headlineRate(history);
+  const most = Math.max(0, ...data[1]);
+  const events = history.marks.map(({ text }) => `${text}; `).join("");
+  const summary = `Commands per second over the last two minutes: ${events}now ${now === undefined ? "unknown" : count(now)}, at most ${count(most)}`;
   return h(Plot, { data, summary, optionsOf: (look) => optionsOf(look, () => marks.current) });
-}
-
-function dataOf({ times, rates }: History): uPlot.AlignedData {
-  return [[...times], [...rates]];
 }
 
 function optionsOf(
@@ -31,7 +28,7 @@ function optionsOf(
   return {
     padding: [markRows * markRowPx, 12, 0, 0],
     scales: {
-      x: { range: () => [Date.now() / 1000 - shownSeconds, Date.now() / 1000] },
+      x: { range: () => [Date.now() / 1000 - keptSeconds, Date.now() / 1000] },
       y: { range: (_, __, highest) => [0, Math.max(10, (highest ?? 0) * 1.15)] },
     },
     axes: [

@@ -11,7 +11,7 @@ import { commitLatency } from "./commit-latency.ts";
 import { EntryList, useEntries } from "./entries.ts";
 import { Flood } from "./flood.ts";
 import { latency } from "./format.ts";
-import type { History } from "./history.ts";
+import { type History, headlineRate } from "./history.ts";
 import { NodeCards } from "./node-cards.ts";
 import { Overview } from "./overview.ts";
 import { usePolling } from "./polling.ts";
@@ -43,8 +43,7 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
   // Statuses are cached, so under load the entries below are usually newer.
   const commitIndex = Math.max(view.commitIndex, newest.value?.entries[0]?.index ?? 0);
   return [
-    h(Overview, { view: { ...view, commitIndex }, rate: history.rates.at(-1) ?? null }),
-    h(NodeCards, { view, reports, downAt: history.downAt, now: history.times.at(-1) ?? 0 }),
+    h(Overview, { view: { ...view, commitIndex }, rate: headlineRate(history) ?? null }),
     h(
       "div",
       { class: floods ? "work" : "" },
@@ -56,6 +55,7 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
       ),
       floods && h(Flood, { api, accounts: demo.accounts, onDone: refresh }),
     ),
+    h(NodeCards, { view, reports, downAt: history.downAt, now: history.time }),
     h(
       "div",
       { class: hasAccounts ? "demo" : "" },

@@ -1,15 +1,13 @@
 /** The nodes' data on the page, computed from the gateway's `/v1/cluster`. */
+import type { Position } from "../../cluster/status/commit-rate.ts";
 
 /** The part of a node's status that the page reads. */
-export type NodeStatus = {
+export type NodeStatus = Position & {
   readonly pid: number;
   readonly role: "follower" | "candidate" | "leader";
   readonly term: number;
-  readonly leader: number | null;
-  readonly commitIndex: number;
   readonly uptimeMs: number;
   readonly mailboxes: Readonly<Record<string, { readonly depth: number; readonly max: number }>>;
-  readonly peers: readonly { readonly id: number; readonly connected: boolean }[];
   readonly starting?: { readonly applied: number; readonly total: number };
   readonly left?: Left;
   readonly counters: Readonly<Record<string, Readonly<Record<string, number>>>>;
@@ -88,6 +86,10 @@ export type ClusterView = {
   readonly hasStatus: boolean;
   readonly term: number;
   readonly commitIndex: number;
+  /** Of the nodes that gave one in this answer. */
+  readonly statuses: readonly Position[];
+  /** How far the gateway itself knows the log to be committed. */
+  readonly gatewayIndex: number;
 };
 
 /** `last` is the view before; a busy node keeps its figures from there. */
@@ -110,10 +112,13 @@ export function viewOf(
     nodes: shown,
     up,
     faultsLeft: up - quorum,
-    leader: shown.find(({ id, role }) => id === (leader ?? newest?.leader) && role !== "down"),
+    // Followers still name a leader that has restarted, until their timeouts end.
+    leader: shown.find(({ id, role }) => id === (leader ?? newest?.leader) && ["leader", "busy", "up"].includes(role)),
     hasStatus: own.length > 0,
     term: term ?? own[0]?.term ?? 0,
     commitIndex: commitIndex ?? highest,
+    statuses: own,
+    gatewayIndex: gateway?.commitIndex ?? 0,
   };
 }
 

@@ -1,13 +1,21 @@
 /** The last two minutes: how many commands were committed each second, and when nodes failed or took the lead. */
+
+import { addPoll, type Commits, currentRate, keptSeconds, rateOf } from "../../cluster/status/commit-rate.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { addTiming, type Timing } from "./commit-latency.ts";
 
-export type Mark = { readonly time: number; readonly text: string; readonly kind: "bad" | "good" };
+export type Mark = {
+  readonly time: number;
+  readonly text: string;
+  readonly kind: "bad" | "good";
+  /** The names of the nodes that it concerns. */
+  readonly names: readonly string[];
+};
 
 export type History = {
-  /** In seconds since 1970, with the rate at that time; null where it is not known. */
-  readonly times: readonly number[];
-  readonly rates: readonly (number | null)[];
+  /** Of the last view, in seconds since 1970. */
+  readonly time: number;
+  readonly commits: Commits | undefined;
   readonly marks: readonly Mark[];
   /** When each node was last seen down, by id. */
   readonly downAt: ReadonlyMap<number, number>;
@@ -17,11 +25,12 @@ export type History = {
   readonly last: ClusterView | undefined;
 };
 
-export const shownSeconds = 120;
+/** The nodes of one process may be missed in different polls. */
+const togetherSeconds = 5;
 
 export const emptyHistory: History = {
-  times: [],
-  rates: [],
+  time: 0,
+  commits: undefined,
   marks: [],
   downAt: new Map(),
   timings: [],
@@ -31,18 +40,12 @@ export const emptyHistory: History = {
 
 /** Adds a view of the cluster, taken at `time`. */
 export function advance(history: History, view: ClusterView, time: number): History {
-  const { last } = history;
-  const rate = last === undefined ? null : rateOf(last, view);
-  const from = time - shownSeconds - 2;
-  const kept = history.times.findIndex((one) => one >= from);
-  const start = kept < 0 ? history.times.length : kept;
   const downAt = new Map(history.downAt);
   for (const { id, role } of view.nodes) if (role === "down") downAt.set(id, time);
   return {
-    times: [...history.times.slice(start), time],
-    // Nodes share one status for a second: between two of them there is no new rate.
-    rates: [...history.rates.slice(start), rate ?? history.rates.at(-1) ?? null],
-    marks: [...history.marks.filter((mark) => mark.time >= from), ...marksOf(history, view, time)],
+    time,
+    commits: addPoll(history.commits, view.statuses, time, view.gatewayIndex),
+    marks: marksAfter(history, view, time).filter((mark) => mark.time >= time - keptSeconds),
     downAt,
     timings: addTiming(history.timings, view, time),
     last: view,
@@ -50,30 +53,40 @@ export function advance(history: History, view: ClusterView, time: number): Hist
   };
 }
 
-/**
- * Entries committed per second, by the clock of the node that is furthest, so that late answers do not matter. Undefined
- * if that node's status is the same as before.
- */
-function rateOf(last: ClusterView, view: ClusterView): number | undefined {
-  const rates = view.nodes.flatMap((node) => {
-    const before = last.nodes.find(({ id }) => id === node.id);
-    if (node.behind > 0 || before === undefined || before.pid !== node.pid) return [];
-    const seconds = (node.uptimeMs - before.uptimeMs) / 1000;
-    return seconds > 0 ? [(node.commitIndex - before.commitIndex) / seconds] : [];
-  });
-  return rates[0];
+/** Commands per second now; undefined if that is not known. */
+export function headlineRate({ commits, time, last }: History): number | undefined {
+  return last !== undefined && last.faultsLeft < 0 ? 0 : currentRate(commits, time);
 }
 
-function marksOf({ last, leader: known }: History, view: ClusterView, time: number): Mark[] {
-  if (last === undefined) return [];
-  const marks: Mark[] = view.nodes.flatMap((node): Mark[] => {
+/** The chart's points. They form steps, so that the area below them is the number of committed entries. */
+export function curveOf({ commits }: History): [times: number[], rates: number[]] {
+  const spans = commits?.spans ?? [];
+  return [spans.flatMap(({ from, to }) => [from, to]), spans.flatMap((span) => [rateOf(span), rateOf(span)])];
+}
+
+function marksAfter({ last, leader: known, marks }: History, view: ClusterView, time: number): readonly Mark[] {
+  if (last === undefined) return marks;
+  const ended = view.nodes.filter((node) => {
     const before = last.nodes.find(({ id }) => id === node.id);
-    if (before === undefined || before.role === "down") return [];
+    if (before === undefined || before.role === "down") return false;
     // A node that its launcher starts again at once may never be seen down, but has another process.
-    const hasEnded = node.role === "down" || (before.pid !== undefined && node.pid !== before.pid);
-    return hasEnded ? [{ time, text: `${node.name} down`, kind: "bad" }] : [];
+    return node.role === "down" || (before.pid !== undefined && node.pid !== before.pid);
   });
+  const names = ended.map(({ name }) => name);
+  const next = names.length === 0 ? marks : addFailure(marks, names, time);
   const { leader } = view;
-  if (leader !== undefined && known !== leader.id) marks.push({ time, text: `${leader.name} leads`, kind: "good" });
-  return marks;
+  if (leader === undefined || known === leader.id) return next;
+  return [...next, { time, text: `${leader.name} leads`, kind: "good", names: [leader.name] }];
+}
+
+/** Nodes that fail together share one mark. */
+function addFailure(marks: readonly Mark[], names: readonly string[], time: number): readonly Mark[] {
+  const recent = marks.findLast((mark) => mark.kind === "bad" && time - mark.time <= togetherSeconds);
+  if (recent === undefined || names.some((name) => recent.names.includes(name)))
+    return [...marks, failureMark(names, time)];
+  return marks.with(marks.indexOf(recent), failureMark([...recent.names, ...names], recent.time));
+}
+
+function failureMark(names: readonly string[], time: number): Mark {
+  return { time, text: `${names.length === 1 ? names[0] : `${names.length} nodes`} down`, kind: "bad", names };
 }

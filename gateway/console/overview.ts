@@ -27,6 +27,8 @@ export function healthOf({ nodes, up, faultsLeft, leader, hasStatus }: ClusterVi
 
 export function Overview({ view, rate }: { readonly view: ClusterView; readonly rate: number | null }): ComponentChild {
   const { nodes, up, faultsLeft, leader, term, commitIndex, hasStatus } = view;
+  // In a large cluster, the leader's card may be far down the page.
+  const process = leader?.pid === undefined ? "" : `, process ${leader.pid}`;
   return h(
     "dl",
     { class: "figures" },
@@ -41,7 +43,12 @@ export function Overview({ view, rate }: { readonly view: ClusterView; readonly 
     ),
     !hasStatus
       ? figure("Leader", "unknown")
-      : figure("Leader", leader?.name ?? "none", leader === undefined ? "figure-warning" : "", `term ${count(term)}`),
+      : figure(
+          "Leader",
+          leader?.name ?? "none",
+          leader === undefined ? "figure-warning" : "",
+          `term ${count(term)}${process}`,
+        ),
   );
 }
 

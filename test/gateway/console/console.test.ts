@@ -13,6 +13,7 @@ import type { Browser, Page } from "playwright-core";
 import { openClientOf } from "../../../client/open-client.ts";
 import { readStatus } from "../../../cluster/status/read-status.ts";
 import { findCluster } from "../../../config/files/cluster-layout.ts";
+import type { ClusterAnswer } from "../../../gateway/console/cluster-view.ts";
 import { openLedger } from "../../../sdk/index.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";
 import { eventually, junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
@@ -222,6 +223,38 @@ run("labels of failures that follow each other closely do not overprint", async 
     [],
   );
 });
+
+for (const count of [4, 64]) {
+  run(
+    `with ${count} nodes, chart and flood are on the first screen, and a quarter that fails gets one mark`,
+    async (t) => {
+      const other = await browser.newPage({ viewport: { width: 1440, height: 790 } });
+      other.setDefaultTimeout(60_000);
+      t.teardown(() => other.close());
+      // Copies of a real answer's node, since 64 nodes would take a minute.
+      const real: ClusterAnswer = JSON.parse(await (await fetch(`${url}/v1/cluster`)).text());
+      let failed = 0;
+      await other.route("**/v1/cluster", (route) => {
+        const nodes = Array.from({ length: count }, (_, id) => ({
+          ...real.nodes.find(({ connected }) => connected),
+          id,
+          name: `node${id}`,
+          ...(id < failed && { up: false, connected: false, status: null }),
+        }));
+        return route.fulfill({ json: { ...real, nodes } });
+      });
+      await other.goto(url);
+      for (const part of [other.getByRole("button", { name: "Flood 1,000,000" }), other.locator(".chart")]) {
+        const box = await part.boundingBox();
+        t.true(box !== null && box.y + box.height <= 790, JSON.stringify(box));
+      }
+      t.is(await other.locator(".node").count(), count);
+      failed = count / 4;
+      const label = await other.locator('.chart[aria-label*=" down"]').getAttribute("aria-label");
+      t.regex(label ?? "", count === 4 ? /: node0 down; now/ : /: 16 nodes down; now/);
+    },
+  );
+}
 
 run("fits on a phone, and the browser logs no error", async (t) => {
   t.true(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));

@@ -5,7 +5,7 @@ import { hrefOf, readAddress, readIndex } from "../../../gateway/console/address
 import { type ClusterAnswer, viewOf } from "../../../gateway/console/cluster-view.ts";
 import { commitLatency } from "../../../gateway/console/commit-latency.ts";
 import { amount, grouped, moment, refusalOf } from "../../../gateway/console/format.ts";
-import { advance, emptyHistory } from "../../../gateway/console/history.ts";
+import { advance, curveOf, emptyHistory } from "../../../gateway/console/history.ts";
 import { NodeCards } from "../../../gateway/console/node-cards.ts";
 import { healthOf } from "../../../gateway/console/overview.ts";
 import { parseInput } from "../../../gateway/console/read-input.ts";
@@ -94,6 +94,7 @@ function answer(seconds: number, committed: number, isDown = false): ClusterAnsw
     sampleStatus({
       id,
       pid: 100 + id,
+      role: id === (isDown ? 1 : 0) ? "leader" : "follower",
       commitIndex: committed,
       uptimeMs: seconds * 1000,
       durations: { commit_duration: { bounds: [0.004, 0.064], counts, sum: 0 } },
@@ -105,12 +106,15 @@ function answer(seconds: number, committed: number, isDown = false): ClusterAnsw
   return { name: "juno", quorum: 3, leader: isDown ? 1 : 0, term: 3, commitIndex: committed, nodes };
 }
 
-test("the history has rates by the nodes' clocks, and marks failures and new leaders", (t) => {
+test("the history has the rate of commits, and marks failures and new leaders", (t) => {
   let history = emptyHistory;
-  for (const [time, view] of [answer(1, 1000), answer(3, 3000), answer(4, 3500, true)].entries()) {
-    history = advance(history, viewOf(view, history.last), time);
+  for (const [time, view] of [answer(0, 1000), answer(4, 5000), answer(8, 7000, true)].entries()) {
+    history = advance(history, viewOf(view, history.last), 4 * time);
   }
-  t.deepEqual(history.rates, [null, 1000, 500]);
+  t.deepEqual(curveOf(history), [
+    [0, 4, 4, 8],
+    [1000, 1000, 500, 500],
+  ]);
   t.deepEqual(
     history.marks.map(({ text }) => text),
     ["node0 down", "node1 leads"],
@@ -119,6 +123,14 @@ test("the history has rates by the nodes' clocks, and marks failures and new lea
   history = advance(emptyHistory, viewOf(answer(1, 1000), undefined), 0);
   history = advance(history, viewOf(answer(2, 2000), history.last), 1);
   t.deepEqual(commitLatency(history.timings), { halfMs: 4, mostMs: 64 });
+});
+
+test("a leader that has restarted does not lead, although its followers still name it", (t) => {
+  const whole = answer(1, 1000);
+  for (const status of [sampleStatus({ starting: { applied: 0, total: 9 } }), sampleStatus()]) {
+    const nodes = whole.nodes.map((node) => (node.id === 0 ? { ...node, status } : node));
+    t.is(viewOf({ ...whole, nodes }, undefined).leader, undefined);
+  }
 });
 
 test("a new leader in the same process has its own latencies", (t) => {
