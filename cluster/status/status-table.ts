@@ -9,8 +9,10 @@ export type StatusRow = {
   readonly name: string;
   /** Undefined if the node does not answer. */
   readonly status?: NodeStatus | undefined;
-  /** An earlier status of the same node, for computing rates; without it they are averages since the node's start. */
+  /** An earlier status of the same node, for its processor use; without it that is the average since the node's start. */
   readonly before?: NodeStatus | undefined;
+  /** Entries that it commits per second, if it has been watched. */
+  readonly rate?: number | undefined;
   /** How often the launcher has restarted it. */
   readonly restarts?: number;
   /** Shown in place of the role if the node does not answer, such as `busy`. */
@@ -44,7 +46,7 @@ const columns: readonly Column[] = [
   { title: "APPLIED", rank: 5, right: true, cell: (_, { appliedIndex }) => String(appliedIndex) },
   { title: "LOG FROM", rank: 5, right: true, cell: (_, { logFrom }) => String(logFrom ?? 1) },
   { title: "LOG HASH", rank: 3, cell: (_, { logHash }) => logHash.slice(0, 8) || "-" },
-  { title: "CMD/S", rank: 1, right: true, cell: (row, status) => throughput(row.before, status)?.toFixed(0) ?? "-" },
+  { title: "CMD/S", rank: 1, right: true, cell: ({ rate }) => rate?.toFixed(0) ?? "-" },
   { title: "CPU", rank: 1, right: true, cell: (row, status) => `${cpuPercent(row.before, status).toFixed(0)}%` },
   { title: "MEMORY", rank: 4, right: true, cell: (_, { rssBytes }) => `${(rssBytes / 2 ** 20).toFixed(0)}M` },
   { title: "VERSION", rank: 5, cell: (_, { version }) => version ?? "-" },
@@ -81,6 +83,14 @@ const sgr = { bold: 1, red: 31, green: 32, yellow: 33, blue: 34 } as const;
 
 /** The table, without a line end at its end: titles, a line for each node, then silent peers and contradictions. */
 export function renderStatusTable(rows: readonly StatusRow[], options: TableOptions = {}): string {
+  const warnings = statusWarnings(rows).flatMap(({ texts, colour }) =>
+    texts.map((text) => (options.colour === true ? painted(text, colour) : text)),
+  );
+  return [...tableLines(rows, options), ...warnings].join("\n");
+}
+
+/** The titles, and a line for each row. */
+export function tableLines(rows: readonly StatusRow[], options: TableOptions): string[] {
   const highest = Math.max(0, ...rows.map(({ status }) => status?.commitIndex ?? 0));
   const cells = rows.map((row) => columns.map((column) => cellOf(column, row, highest)));
   const widths = columns.map(({ title }, i) => Math.max(title.length, ...cells.map((line) => line[i]?.length ?? 0)));
@@ -95,14 +105,12 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
       .trimEnd();
   const titles = paint(line(columns.map(({ title }) => title)), "bold");
   const body = rows.map((row, i) => paint(line(cells[i] ?? []), colourOf(row)));
-  const further = statusWarnings(rows).map(({ text, colour }) => paint(text, colour));
-  return [titles, ...body, ...further].join("\n");
+  return [titles, ...body];
 }
 
-/** Entries applied per second since an earlier status of the same process; undefined without one. */
-export function throughput(before: NodeStatus | undefined, now: NodeStatus): number | undefined {
-  const ms = elapsedMs(before, now);
-  return before === undefined || ms === undefined ? undefined : ((now.appliedIndex - before.appliedIndex) * 1000) / ms;
+/** The text in the column ROLE. */
+export function roleOfRow({ status, note = "no answer" }: StatusRow): string {
+  return status === undefined ? note : roleOf(status);
 }
 
 /** Processor use since an earlier status of the same process, or since its start; 100 is one processor. */
@@ -121,7 +129,7 @@ function elapsedMs(before: NodeStatus | undefined, now: NodeStatus): number | un
 function cellOf(column: Column, row: StatusRow, highest: number): string {
   if (row.status !== undefined) return printable(column.cell(row, row.status, highest));
   if (column.title === "NODE") return printable(row.name);
-  if (column.title === "ROLE") return printable(row.note ?? "no answer");
+  if (column.title === "ROLE") return printable(roleOfRow(row));
   if (row.last !== undefined && lasting.has(column.title)) return printable(column.cell(row, row.last, highest));
   return column.title === "RESTARTS" && row.restarts !== undefined ? String(row.restarts) : "-";
 }
@@ -158,7 +166,7 @@ function colourOf({ status }: StatusRow): keyof typeof sgr | undefined {
   }
 }
 
-function painted(text: string, colour: keyof typeof sgr | undefined): string {
+export function painted(text: string, colour: keyof typeof sgr | undefined): string {
   return colour === undefined ? text : `\u001b[${sgr[colour]}m${text}\u001b[0m`;
 }
 

@@ -14,24 +14,28 @@ import { showDuration } from "./show-duration.ts";
 import { adviceOnSlowness } from "./slowness.ts";
 import type { StatusRow } from "./status-table.ts";
 
-export type Warning = { readonly text: string; readonly colour?: "yellow" | "red" };
+/** The lines of one kind. */
+export type Warnings = { readonly texts: readonly string[]; readonly colour?: "yellow" | "red" };
 
-/** One for each line: notes first, and the gravest last. */
-export function statusWarnings(rows: readonly StatusRow[]): Warning[] {
-  const plain = (text: string): Warning => ({ text });
-  const yellow = (text: string): Warning => ({ text, colour: "yellow" });
-  const red = (text: string): Warning => ({ text, colour: "red" });
+/** Notes first, and the gravest last. */
+export function statusWarnings(rows: readonly StatusRow[]): Warnings[] {
+  const plain = (texts: readonly string[]): Warnings => ({ texts });
+  const yellow = (texts: readonly string[]): Warnings => ({ texts, colour: "yellow" });
+  const red = (texts: readonly string[]): Warnings => ({ texts, colour: "red" });
+  const uses = quotas(rows);
   return [
-    ...[...sharedProcessLines(rows), ...configurations(rows), ...keptResults(rows)].map(plain),
-    ...quotas(rows).map((text) => (text.startsWith("WARNING") ? yellow(text) : plain(text))),
-    ...[...certificates(rows), ...clocks(rows), ...handOvers(rows)].map(yellow),
-    ...[...silences(rows), ...prunings(rows)].map(yellow),
-    ...[...contradictions(rows), ...faults(rows), ...departures(rows), ...laggards(rows)].map(red),
+    ...[sharedProcessLines(rows), ...configurations(rows).map((text) => [text]), keptResults(rows)].map(plain),
+    uses.some((text) => text.startsWith("WARNING")) ? yellow(uses) : plain(uses),
+    ...[certificates(rows), clocks(rows), handOvers(rows)].map(yellow),
+    ...[silences(rows), prunings(rows)].map(yellow),
+    ...[contradictions(rows), faults(rows), departures(rows), laggards(rows)].map(red),
   ];
 }
 
 /** An idle cluster's nodes hear each other several times a second. */
 const silentMsMin = 3_000;
+/** More nodes than this are counted, since their names would not fit into a line. */
+const namedMax = 7;
 
 /** A line for each node that others have not heard: a broken network may do this without closing connections. */
 function silences(rows: readonly StatusRow[]): string[] {
@@ -39,11 +43,19 @@ function silences(rows: readonly StatusRow[]): string[] {
   const silent = known.flatMap(({ name, peers }) =>
     peers.flatMap(({ id, silentMs = 0 }) => (silentMs < silentMsMin ? [] : [{ id, silentMs, by: name }])),
   );
-  return [...Map.groupBy(silent, ({ id }) => id)].map(([id, all]) => {
-    const name = known.find((it) => it.id === id)?.name ?? `node ${id}`;
+  const nameOf = (id: number): string => known.find((it) => it.id === id)?.name ?? `node ${id}`;
+  const byNode = [...Map.groupBy(silent, ({ id }) => id).values()];
+  const byListeners = [...Map.groupBy(byNode, (all) => all.map(({ by }) => by).join()).values()];
+  const lines = byListeners.flatMap((nodes) => (nodes.length > namedMax ? [nodes.flat()] : nodes));
+  return lines.map((all) => {
     const since = showDuration(Math.min(...all.map(({ silentMs }) => silentMs)));
-    return `${printable(name)} not heard for ${since} by ${all.map(({ by }) => printable(by)).join(", ")}`;
+    return `${nameList(all.map(({ id }) => nameOf(id)))} not heard for ${since} by ${nameList(all.map(({ by }) => by))}`;
   });
+}
+
+function nameList(names: readonly string[]): string {
+  const distinct = [...new Set(names)].map(printable);
+  return distinct.length > namedMax ? `${distinct[0]} and ${distinct.length - 1} others` : distinct.join(", ");
 }
 
 /** The newest configuration that a node reports, unless the cluster began with it; read-only mode; old rules. */
@@ -168,7 +180,10 @@ function differences(
   return [...Map.groupBy(hashed, (it) => pointOf(it)[0])]
     .filter(([, group]) => new Set(group.map((it) => pointOf(it)[1])).size > 1)
     .map(([index, group]) => {
-      const hashes = group.map((it) => `${printable(it.name)} ${printable(pointOf(it)[1].slice(0, 8))}`);
+      const sides = [...Map.groupBy(group, (it) => pointOf(it)[1]).values()].sort((a, b) => a.length - b.length);
+      // A screen may cut a long list, so the nodes that differ from most come first.
+      const listed = group.length > namedMax ? sides.flat() : group;
+      const hashes = listed.map((it) => `${printable(it.name)} ${printable(pointOf(it)[1].slice(0, 8))}`);
       return `DIFFERENT ${what.toUpperCase()} at index ${index}: ${hashes.join(", ")}`;
     });
 }

@@ -75,7 +75,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "operator/*",
       "pages/help/*",
       "pages/operating-*",
-      "processes/up",
+      "processes/{terminal,up}",
     ],
     together: ["cli/repl", "cluster/ops/launch/launcher"],
   },
@@ -124,6 +124,7 @@ export const withTools: readonly string[] = [
   "package/package",
   "pages/clients",
   "pages/operating-ledger",
+  "processes/terminal",
   "transport/{nngcat,tls}",
   "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
 ];

@@ -1,10 +1,15 @@
 /** The launcher's output: a live table below the logs on a terminal, plain lines elsewhere. */
 
 import type { Environment } from "../../../config/settings/layers.ts";
+import { addPoll, type Commits, currentRate } from "../../status/commit-rate.ts";
 import type { NodeStatus } from "../../status/node-status.ts";
-import { renderStatusTable, type StatusRow, throughput } from "../../status/status-table.ts";
+import { printable } from "../../status/printable.ts";
+import { missingQuorum } from "../../status/quorum-line.ts";
+import type { StatusRow } from "../../status/status-table.ts";
+import { statusWarnings, type Warnings } from "../../status/status-warnings.ts";
 import { childLog } from "./child-log.ts";
-import { type LiveScreen, liveScreen, type Terminal } from "./live-screen.ts";
+import { screenLines } from "./cluster-screen.ts";
+import { type LiveScreen, liveScreen, type Terminal, tableHeight } from "./live-screen.ts";
 import type { Watched } from "./node-polling.ts";
 import { startProgressOf, stepsOfStart } from "./start-progress.ts";
 
@@ -30,8 +35,12 @@ export type View = {
   readonly log: (node: number | undefined, line: string) => void;
   /** To be called after each round of polling. */
   readonly watch: (nodes: readonly Watched[], ending: boolean) => void;
+  /** To be called once, when the cluster has become ready. */
+  readonly ready: () => void;
   readonly close: () => void;
 };
+
+const readyText = "The cluster is ready.";
 
 /** A live table where `stdout` is a terminal, otherwise lines. */
 export function launcherView(options: ViewOptions): View {
@@ -42,32 +51,58 @@ function terminalView({ names, env, stdout, pinned = [] }: ViewOptions): View {
   const colour = env.NO_COLOR === undefined || env.NO_COLOR === "";
   const lines = childLog(names, { pretty: true, colour });
   const screen: LiveScreen = liveScreen(stdout);
+  const summarise = summariser();
+  let commits: readonly (Commits | undefined)[] = [];
   let hasStarted = false;
+  let isReady = false;
+  let draw: () => void = () => undefined;
   return {
     log: (node, line) => screen.log(lines.show(node, line).text),
     watch: (watched, ending) => {
-      const width = (stdout.columns ?? 80) - 1;
-      const table = renderStatusTable(watched.map(rowOf), { colour, width });
-      const hint = ending ? "Stopping; a second Ctrl-C kills." : "Ctrl-C stops all nodes.";
-      const progress = ending || hasStarted ? [] : startProgress(watched);
-      hasStarted = progress.length === 0;
-      screen.table(["", ...(ending ? [] : pinned), ...progress, ...table.split("\n"), hint]);
+      const time = performance.now() / 1000;
+      commits = watched.map(({ status }, i) => addPoll(commits[i], status === undefined ? [] : [status], time));
+      const rows = watched.map((node, i) => rowOf(node, currentRate(commits[i], time)));
+      const { roster, numbers } = summarise(watched);
+      draw = () => {
+        const progress = ending || hasStarted || isReady ? [] : startProgress(watched);
+        hasStarted = progress.length === 0;
+        const noQuorum = hasStarted && !ending ? quorumWarning(watched) : [];
+        const warnings: Warnings[] = [...statusWarnings(rows), { texts: noQuorum, colour: "red" }];
+        const works = isReady && noQuorum.length === 0 && leaderOf(watched) !== undefined;
+        const hint = ending
+          ? "Stopping; a second Ctrl-C kills."
+          : `${works ? `${readyText} ` : ""}Ctrl-C stops all nodes.`;
+        const head = [...(ending ? [] : pinned), ...progress];
+        const room = { width: (stdout.columns ?? 80) - 1, height: tableHeight(stdout.rows ?? 24), colour };
+        screen.table(screenLines({ head, rows, warnings, foot: [roster, numbers, hint] }, room));
+      };
+      draw();
+    },
+    ready: () => {
+      isReady = true;
+      draw();
     },
     close: screen.close,
   };
 }
 
-/** Stands above the table, whose end may not fit on the screen. Empty once all nodes know the leader. */
+function quorumWarning(watched: readonly Watched[]): string[] {
+  const known = watched.map(({ status, busy }) => status ?? busy?.last).filter((status) => status !== undefined);
+  const line = missingQuorum(known, []);
+  return line === undefined ? [] : [line];
+}
+
+/** Empty once all nodes know the leader. */
 function startProgress(watched: readonly Watched[]): string[] {
   const steps = watched.map(({ status, busy }) => stepsOfStart(status ?? busy?.last ?? busy !== undefined));
   const { part, text } = startProgressOf(steps);
   return text === undefined ? [] : [`${Math.floor(100 * part)}%: ${text}`];
 }
 
-function rowOf({ name, status, before, busy, supervisor }: Watched): StatusRow {
+function rowOf({ name, status, before, busy, supervisor }: Watched, rate: number | undefined): StatusRow {
   const notes = { running: busy === undefined ? "starting" : "busy", waiting: "crashed", down: "down" } as const;
   const note = notes[supervisor.state().kind];
-  return { name, status, before, restarts: supervisor.restarts(), note, last: busy?.last };
+  return { name, status, before, rate, restarts: supervisor.restarts(), note, last: busy?.last };
 }
 
 /** Writes nodes' JSON lines to stdout unchanged, everything else to stderr; a slow reader of stdout slows the nodes down. */
@@ -75,7 +110,7 @@ function plainView({ names, stdout, stderr, summaryMs, hold }: ViewOptions): Vie
   const lines = childLog(names, { pretty: false, colour: false });
   const onDrain = () => hold(false);
   stdout.on("drain", onDrain);
-  let hasStarted = false;
+  const summarise = summariser();
   let last = { roster: "", numbers: "", at: 0 };
   const log = (node: number | undefined, line: string) => {
     const { kind, text } = lines.show(node, line);
@@ -85,39 +120,51 @@ function plainView({ names, stdout, stderr, summaryMs, hold }: ViewOptions): Vie
   return {
     log,
     watch: (watched, ending) => {
-      hasStarted ||= watched.some(({ status }) => status?.role === "leader");
-      const now = { ...summary(watched, hasStarted), at: performance.now() };
+      const now = { ...summarise(watched), at: performance.now() };
       const due = now.at - last.at >= summaryMs && now.numbers !== last.numbers;
       if (ending || (now.roster === last.roster && !due)) return;
       last = now;
-      log(undefined, `${now.roster}${now.numbers}`);
+      log(undefined, `${now.roster}, ${now.numbers}`);
     },
+    ready: () => log(undefined, readyText),
     close: () => stdout.removeListener("drain", onDrain),
   };
 }
 
-/** Which nodes answer, whose changes are printed at once, and numbers, which always change. Until the first election, it is normal to have no leader. */
-function summary(
-  watched: readonly Watched[],
-  hasStarted: boolean,
-): { readonly roster: string; readonly numbers: string } {
-  const up = watched.flatMap(({ status }) => (status === undefined ? [] : [status]));
-  const leaders = up.filter(({ role }) => role === "leader");
-  // A former leader may not know that it was replaced: the newest term counts.
-  const leader = leaders.reduce<NodeStatus | undefined>(
-    (best, it) => (best === undefined || it.term > best.term ? it : best),
-    undefined,
-  );
-  const led = leader === undefined ? "no leader" : `leader ${leader.name}, term ${leader.term}`;
-  const commit = Math.max(0, ...up.map(({ commitIndex }) => commitIndex));
-  const rate = Math.max(
-    0,
-    ...watched.map(({ before, status }) => (status === undefined ? 0 : (throughput(before, status) ?? 0))),
-  );
-  const busy = watched.filter((node) => node.busy !== undefined).length;
-  const answering = `${up.length} of ${watched.length} nodes answer${busy === 0 ? "" : `, ${busy} busy`}`;
-  return {
-    roster: hasStarted ? `${answering}, ${led}` : `starting: ${answering} so far`,
-    numbers: `, commit index ${commit}, ${rate.toFixed(0)} commands/s`,
+/** Which nodes answer and lead, whose changes are printed at once, and numbers, which always change. */
+type Summary = { readonly roster: string; readonly numbers: string };
+
+/** The returned function is to be called after each round of polling. */
+function summariser(): (watched: readonly Watched[]) => Summary {
+  let hasElected = false;
+  let commits: Commits | undefined;
+  return (watched) => {
+    const up = watched.map(({ status }) => status).filter((status) => status !== undefined);
+    const busy = watched.filter((node) => node.busy !== undefined).length;
+    const leader = leaderOf(watched);
+    hasElected ||= leader !== undefined;
+    const time = performance.now() / 1000;
+    commits = addPoll(commits, up, time);
+    const isStopped = up.length + busy === 0 || quorumWarning(watched).length > 0;
+    const rate = isStopped ? 0 : (currentRate(commits, time) ?? 0);
+    const commit = Math.max(commits?.index ?? 0, ...up.map(({ commitIndex }) => commitIndex));
+    const led = leader === undefined ? "no leader" : `leader ${printable(leader.name)}, term ${leader.term}`;
+    const answering = `${up.length} of ${watched.length} nodes answer${busy === 0 ? "" : `, ${busy} busy`}`;
+    return {
+      // Until the first election, it is normal to have no leader.
+      roster: hasElected ? `${answering}, ${led}` : `starting: ${answering} so far`,
+      numbers: `commit index ${commit}, ${rate.toFixed(0)} commands/s`,
+    };
   };
+}
+
+/** A leader that is too busy to answer counts until the nodes that answer stop following it. */
+function leaderOf(watched: readonly Watched[]): NodeStatus | undefined {
+  const up = watched.map(({ status }) => status).filter((status) => status !== undefined);
+  const followed = watched
+    .map(({ busy }) => busy?.last)
+    .filter((last) => last !== undefined)
+    .filter(({ id }) => up.length === 0 || up.some(({ leader }) => leader === id));
+  // A former leader may not know that it was replaced: the newest term counts.
+  return [...up, ...followed].filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
 }

@@ -10,6 +10,7 @@ import { gatewayDrainMs } from "../../http/limits.ts";
 import { leftOutText, nodeOfLine } from "../../text-log.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { waitScale } from "./capacity.ts";
+import { isClusterReady } from "./cluster-readiness.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
@@ -195,16 +196,38 @@ async function run(
   onAbort(stop, onStop);
   if (options.kill !== undefined) onAbort(options.kill, onKill);
   let isLayoutShown = false;
+  const checkReady = readyCheck(options, watched, () => {
+    if (!stop.aborted) view.ready();
+  });
   const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length, options.processes), () => {
     if (!isLayoutShown) isLayoutShown = showLayout(watched, view);
     view.watch(watched, stop.aborted);
+    void checkReady();
   });
   await allDown;
   gateway?.stop();
   await gateway?.down;
   await polling.end();
+  view.watch(watched, stop.aborted);
   stop.removeEventListener("abort", onStop);
   options.kill?.removeEventListener("abort", onKill);
+}
+
+/** The returned function is for each round of polling. It runs one check at a time, and none after the first that passes. */
+function readyCheck(
+  { gateway, env, processes }: UpOptions,
+  watched: readonly Watched[],
+  onReady: () => void,
+): () => Promise<void> {
+  const wait = { gateway, env, scale: waitScale(watched.length, processes) };
+  let isDue = true;
+  return async () => {
+    if (!isDue) return;
+    isDue = false;
+    const statuses = watched.map(({ status }) => status);
+    if (await isClusterReady(wait, statuses)) onReady();
+    else isDue = true;
+  };
 }
 
 /** False while a running node has not reported its layout yet. */

@@ -57,9 +57,14 @@ export function frame(drawn: number, logs: string, table: readonly string[]): st
   return `\u001b[?2026h${up}${body}\u001b[J\u001b[?2026l`;
 }
 
+/** The lines that a table may have: the cursor and the newest log line need one each. */
+export function tableHeight(rows: number): number {
+  return Math.max(1, rows - 2);
+}
+
 /** Cuts lines so that they do not wrap, and leaves lines out so that the whole table fits on the screen. */
 export function linesFor(lines: readonly string[], columns: number, rows: number): readonly string[] {
-  const max = Math.max(1, rows - 2);
+  const max = tableHeight(rows);
   const shown =
     lines.length <= max ? lines : [...lines.slice(0, max - 1), `... and ${lines.length - max + 1} more lines`];
   // A line as wide as the terminal would wrap on some.

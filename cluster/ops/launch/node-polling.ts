@@ -35,8 +35,9 @@ export function poll(
           resolve();
         };
       });
-      await Promise.all([pause, ...watched.map((node) => ask(node, everyMs))]);
+      await Promise.all(watched.map((node) => ask(node, everyMs)));
       onRound();
+      await pause;
     }
   })();
   return {
@@ -53,7 +54,7 @@ async function ask(node: Watched, timeoutMs: number): Promise<void> {
   const answer = supervisor.state().kind === "running" ? await readStatus(dataFolder, timeoutMs, "brief") : undefined;
   const silent = answer?.ok === false && answer.silent;
   node.busy = silent ? { last: node.status ?? node.busy?.last } : undefined;
-  // Rates are computed over one round, so an older status must not remain.
+  // Processor use is computed over one round, so an older status must not remain.
   node.before = node.status;
   node.status = answer?.ok === true ? answer.value : undefined;
 }

@@ -1,5 +1,5 @@
 import test from "ava";
-import { cpuPercent, renderStatusTable, type StatusRow, throughput } from "../../../cluster/status/status-table.ts";
+import { cpuPercent, renderStatusTable, type StatusRow } from "../../../cluster/status/status-table.ts";
 import { sampleStatus } from "../sample-status.ts";
 
 const leader = sampleStatus({
@@ -17,6 +17,7 @@ const rows: readonly StatusRow[] = [
     name: "node0",
     status: sampleStatus({ layout: "single", version: "0.2.0" }),
     before: sampleStatus({ uptimeMs: 89_500, appliedIndex: 700, cpuMs: 44_750 }),
+    rate: 1000,
     restarts: 0,
   },
   { name: "node1", status: leader, restarts: 12 },
@@ -159,12 +160,9 @@ test("what a node tells cannot steer the terminal", (t) => {
   t.notRegex(text.replaceAll("\n", ""), /\p{Cc}/u);
 });
 
-test("rates are of the time between two statuses of one process, by its own clock", (t) => {
+test("processor use is that of the time between two statuses of one process, by its own clock", (t) => {
   const now = sampleStatus();
-  t.is(throughput(undefined, now), undefined);
-  t.is(throughput(sampleStatus({ uptimeMs: 88_000, appliedIndex: 1000 }), now), 100);
-  t.is(throughput(sampleStatus({ uptimeMs: 80_000, pid: 99, appliedIndex: 1000 }), now), undefined, "started anew");
-  t.is(throughput(now, now), undefined, "no time between them");
+  t.is(cpuPercent(now, now), 50, "no time between them");
   t.is(cpuPercent(undefined, now), 50, "of its whole life");
   t.is(cpuPercent(sampleStatus({ uptimeMs: 88_000, cpuMs: 42_000 }), now), 150);
   t.is(cpuPercent(sampleStatus({ uptimeMs: 80_000, cpuMs: 0, pid: 99 }), now), 50, "started anew");

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from "ava";
 import { launcherView } from "../../../../cluster/ops/launch/launcher-view.ts";
 import type { Watched } from "../../../../cluster/ops/launch/node-polling.ts";
 import { supervise } from "../../../../cluster/ops/launch/supervisor.ts";
+import type { NodeStatus } from "../../../../cluster/status/node-status.ts";
 import { sampleStatus } from "../../sample-status.ts";
 import { capturedOutput } from "./captured-output.ts";
 
@@ -75,20 +76,79 @@ test("a line tells at once who is there and who leads; numbers alone wait their 
   shown.watch([one, two], false);
   one.status = sampleStatus({ role: "leader", leader: 0 });
   two.status = sampleStatus({ name: "node1", commitIndex: 1300, appliedIndex: 1300 });
-  two.before = sampleStatus({ appliedIndex: 1200, uptimeMs: 89_000 });
   shown.watch([one, two], false);
   two.status = sampleStatus({ name: "node1", commitIndex: 1400 });
   shown.watch([one, two], false);
   // A deposed leader that does not know yet: the newest term counts.
   two.status = sampleStatus({ name: "node1", role: "leader", term: 4 });
-  two.before = undefined;
   shown.watch([one, two], false);
   shown.watch([one, two], true);
-  t.deepEqual(printed(), [
-    "juno  | starting: 0 of 2 nodes answer so far, commit index 0, 0 commands/s",
-    "juno  | 2 of 2 nodes answer, leader node0, term 3, commit index 1300, 100 commands/s",
-    "juno  | 2 of 2 nodes answer, leader node1, term 4, commit index 1200, 0 commands/s",
-  ]);
+  t.deepEqual(
+    printed().map((line) => line.replace(/[1-9]\d* commands/, "N commands")),
+    [
+      "juno  | starting: 0 of 2 nodes answer so far, commit index 0, 0 commands/s",
+      "juno  | 2 of 2 nodes answer, leader node0, term 3, commit index 1300, 0 commands/s",
+      "juno  | 2 of 2 nodes answer, leader node1, term 4, commit index 1400, N commands/s",
+    ],
+  );
+});
+
+test("a node that replays its log adds nothing to the rate, and a busy leader still leads", async (t) => {
+  const one = await watchedNode(t, "node0");
+  const two = await watchedNode(t, "node1");
+  const { shown, stdout } = view({ columns: 80, rows: 24 }, { NO_COLOR: "1" });
+  two.busy = { last: sampleStatus({ name: "node1", id: 1, role: "leader" }) };
+  const starting = sampleStatus({ starting: { applied: 0, total: 0 }, commitIndex: 0, appliedIndex: 0, uptimeMs: 1 });
+  for (const status of [starting, sampleStatus()]) {
+    one.before = one.status;
+    one.status = status;
+    shown.watch([one, two], false);
+  }
+  shown.close();
+  const screen = stripVTControlCharacters(stdout.text());
+  t.regex(screen, /node0 +follower +3 +1200 +aaaaaaaa +- /);
+  t.regex(screen, /1 of 2 nodes answer, 1 busy, leader node1, term 3\ncommit index 1200, 0 commands/);
+});
+
+test("64 nodes on 80 by 24: every kind of warning, the leader and failed nodes stay, and healthy followers give way", async (t) => {
+  const down = await watchedNode(t, "");
+  const screenOf = (changes: (id: number) => Partial<NodeStatus>, rows = 24): string => {
+    const { shown, stdout } = view({ columns: 80, rows }, {}, 10_000, ["In a browser: http://127.0.0.1:10300"]);
+    const nodes = Array.from({ length: 64 }, (_, id) => {
+      const name = `node${id}`;
+      const own = { id, name, processNodes: 64, ...(id === 62 && { logHash: "ffff" }), ...changes(id) };
+      const status = sampleStatus({ ...own, role: id === 50 ? "leader" : "follower" });
+      return { ...down, name, status: id === 63 ? undefined : status };
+    });
+    shown.watch(nodes, false);
+    shown.close();
+    return stripVTControlCharacters(stdout.text());
+  };
+  const peers = Array.from({ length: 16 }, (_, id) => ({
+    id,
+    connected: true,
+    queuedBytes: 0,
+    dropped: 0,
+    silentMs: 9000,
+  }));
+  const catchUp = { stage: "current", knownIndex: 9000, isBehind: true } as const;
+  const calm = screenOf(() => ({}));
+  const troubled = screenOf((id) =>
+    id < 16 ? { catchUp } : { peers, clockAheadMs: 600_000, configurationIndex: 9, readOnly: "audit" },
+  );
+  for (const screen of [calm, troubled, screenOf(() => ({}), 9)]) {
+    t.true(screen.split("\n").length <= 24);
+    t.regex(
+      screen,
+      /In a browser: .*DIFFERENT LOGS at index 1200: node62 ffff.*63 of 64 nodes answer, leader node50.*Ctrl-C stops/s,
+    );
+  }
+  t.regex(calm, /\nnode50 +leader .*\nnode63 +down .*\n\.\.\. and \d+ followers\nCPU and MEMORY/);
+  t.is(Number(/and (\d+) followers/.exec(calm)?.[1]) + [...calm.matchAll(/^node\d+ /gm)].length, 64);
+  t.regex(
+    troubled,
+    /READ-ONLY: audit.*WARNING: node16: .*node0 and 15 others not heard for 9s by node16 and 46 others.*node0 is behind/s,
+  );
 });
 
 test("the numbers are printed again when their time has come and they have changed", async (t) => {
@@ -122,6 +182,8 @@ test("on a terminal: the logs, then the table with what each node does, then wha
     "NODE   ROLE      TERM  COMMIT  CMD/S  CPU  PEERS  RESTARTS",
     "node0  follower     3    1200      -  50%    2/3         0",
     "node1  down         -       -      -    -      -         0",
+    "starting: 1 of 2 nodes answer so far",
+    "commit index 1200, 0 commands/s",
     "Ctrl-C stops all nodes.",
     "",
   ]);
