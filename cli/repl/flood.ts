@@ -1,5 +1,6 @@
 /** The prompt's two measurements, `batch test:N` and `many test:N`: reads the line, and prints what client/flood.ts measured. */
 import { type FloodReport, floodCommand, floodCountMax } from "../../client/flood.ts";
+import { invalidAccounts, sourceTooSmall } from "../../state-machine/demo/texts.ts";
 
 export type FloodRequest =
   | { readonly ok: true; readonly batched: boolean; readonly count: number }
@@ -30,5 +31,9 @@ export function floodLines({ count, seconds, p50Ms, p99Ms, failed, firstFailure 
     `Latency p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, from send to f+1 equal answers`,
   ];
   if (failed > 0) lines.push(`${failed} of ${count} commands were refused, the first with: ${firstFailure}`);
+  const fill = `AdjustAccount Acct1 ${Math.max(count, 100_000)}%1`;
+  if (firstFailure === invalidAccounts("Acct1", "Acct2"))
+    lines.push(`To create and fill the accounts, enter "CreateAccount Acct1", "CreateAccount Acct2" and "${fill}".`);
+  if (firstFailure === sourceTooSmall) lines.push(`Acct1 holds too little. To fill it, enter "${fill}".`);
   return lines;
 }

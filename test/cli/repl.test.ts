@@ -118,7 +118,18 @@ test("floods print Juno's lines, and say how many were refused", async (t) => {
     stdout,
     new RegExp(`batch test:1\n${title.replace("N", "1")} batched\n${completed}1 of 1 commands were refused`),
   );
+  t.true(stdout.includes('Acct1 holds too little. To fill it, enter "AdjustAccount Acct1 100000%1".'));
   t.true(stdout.endsWith("result>> Just (1100 % 1)\n"));
+});
+
+test("a flood without its accounts names the commands after which it works", async (t) => {
+  const { config } = await setUp(t, ["honest"]);
+  const first = await runJuno(["repl", "--config", config], { input: "many test:10" });
+  t.is(first.code, 1);
+  const [, advice = ""] = /PrimFailure.*\n(To create.*)/.exec(first.stdout) ?? [];
+  const commands = [...advice.matchAll(/"(.+?)"/g)].map(([, command]) => command);
+  const second = await runJuno(["repl", "--config", config], { input: [...commands, "many test:10"].join("\n") });
+  t.is(second.code, 0, second.stdout);
 });
 
 test("help, status, floods of no sense, and exit before the end of the input", async (t) => {
