@@ -9,6 +9,7 @@ import { readClientConfig } from "../config/client-config.ts";
 import { findMembers } from "../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { readClientIdentity } from "../config/identity.ts";
+import { plural } from "../wire/plural.ts";
 import { mustHave, requireOpenFiles } from "./harness/bench-cluster.ts";
 import { floodSecondsOf, startSecondsOf } from "./harness/durations.ts";
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
@@ -96,7 +97,8 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
   if (new Set(configs.map(({ client }) => client.id)).size < given.length)
     throw new Error("two configurations have the same client's id; name each client once, and all of one cluster");
   const { keys = given.length } = flags;
-  if (keys > given.length) throw new Error(`--keys ${keys}: only ${given.length} clients are given; name more`);
+  if (keys > given.length)
+    throw new Error(`--keys ${keys}: only ${plural(given.length, "client is", "clients are")} given; name more`);
   const base = flags.quick ? quick : full;
   const {
     rates,

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
+import { plural } from "../wire/plural.ts";
 import type { Checked } from "../wire/types.ts";
 import { withSameNames } from "./faults/kill-figures.ts";
 import { commitText, placementOf } from "./harness/setup.ts";
@@ -125,7 +126,7 @@ export function renderComparison(before: RunFile, after: RunFile): string {
   if (compared.some(({ apart }) => apart === undefined))
     warnings.push(`Too few runs to tell a difference from noise: measure both with --runs ${runsMin} or more.`);
   const missing = before.summary.length + after.summary.length - 2 * compared.length;
-  if (missing > 0) warnings.push(`Warning: ${missing} figures are in only one of the runs`);
+  if (missing > 0) warnings.push(`Warning: ${plural(missing, "figure is", "figures are")} in only one of the runs`);
   return [
     `before  ${before.setup.startedAt}, ${commitText(before.setup)}`,
     `after   ${after.setup.startedAt}, ${commitText(after.setup)}`,

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { floodCommand } from "../client/flood.ts";
+import { plural } from "../wire/plural.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
 import { generatorOf } from "./harness/generator.ts";
@@ -344,7 +345,7 @@ async function sendSteadily(
   const options = { rate, seconds, drainSeconds: silenceMs / 1000, signal };
   const { answers, unanswered, refused, endedMs } = await runOpenLoop({ send: (key) => send(1, key) }, options);
   if (unanswered.length + refused > 0)
-    throw new Error(`at ${rate}/s, ${unanswered.length + refused} commands failed or got no answer`);
+    throw new Error(`at ${rate}/s, ${plural(unanswered.length + refused, "command")} failed or got no answer`);
   const latencies = createLatencyHistogram();
   for (const { dueMs, answeredMs } of answers) recordMs(latencies, answeredMs - dueMs);
   return loadFiguresOf(answers.length, (answers.length * 1000) / endedMs, latencies);

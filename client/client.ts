@@ -42,6 +42,7 @@ import { helloIdOf } from "../wire/answer-tree.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import { helloIdOfKeepAlives } from "../wire/keep-alive.ts";
+import { plural } from "../wire/plural.ts";
 import { faultyMax } from "../wire/quorum.ts";
 import { type Checked, type ClientId, type Digest, type Genesis, type NodeId, sameBytes } from "../wire/types.ts";
 import { urlsOf } from "./addresses.ts";
@@ -373,7 +374,9 @@ function sessionConfigOf(
   const listed = urlsOf(inForce.configuration, given, trust).size;
   const agreeing = faultyMax(answeringNodes(inForce.configuration, trust).size) + 1;
   if (listed < agreeing)
-    throw new Error(`urls lists ${listed} validators, but ${agreeing} must agree on each answer; list all validators`);
+    throw new Error(
+      `urls lists ${plural(listed, "validator")}, but ${agreeing} must agree on each answer; list all validators`,
+    );
   return {
     core: {
       ...{ ...members, hash: sha256, roots, inForce, trust },

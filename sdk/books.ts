@@ -7,6 +7,7 @@
  */
 
 import type { JsonValue } from "../hopper/json/interface.ts";
+import { plural } from "../wire/plural.ts";
 import { checkOptions, kinds, knownPart, readChecked, type Warned, warned } from "./check-options.ts";
 import { copyOf } from "./copy-of.ts";
 import { readAmount } from "./decimals.ts";
@@ -186,7 +187,9 @@ export function postingCall(
   const inUnits = legs.map(({ account, amount }, i) => {
     const units = typeof amount === "string" ? readAmount(amount, decimals) : undefined;
     if (units === undefined)
-      throw new TypeError(`legs[${i}].amount: expected a text such as "-12", with at most ${decimals} decimals`);
+      throw new TypeError(
+        `legs[${i}].amount: expected a text such as "-12", with at most ${plural(decimals, "decimal")}`,
+      );
     return { account, amount: String(units) };
   });
   const args = { book: { keeper: copyOf(keeper), name }, ref, day: startOfDay(day), memo, legs: inUnits };

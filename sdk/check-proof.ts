@@ -20,6 +20,7 @@ import { changeText } from "../wire/change-text.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../wire/commanders.ts";
 import type { InForce } from "../wire/configuration.ts";
+import { plural } from "../wire/plural.ts";
 import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../wire/types.ts";
 import { encodeVote } from "../wire/vote-codec.ts";
@@ -174,7 +175,7 @@ function signersOf(inForce: InForce, { term, index, hash, endorsements }: Proof[
   const quorum = quorumOf(validators.size);
   return signers.size >= quorum
     ? { ok: true, value: [...signers] }
-    : refuse(`${signers.size} validators signed, but ${quorum} are needed`);
+    : refuse(`${plural(signers.size, "validator")} signed, but ${plural(quorum, "is", "are")} needed`);
 }
 
 export type Sender = {

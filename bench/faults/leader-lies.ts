@@ -1,4 +1,6 @@
 /** The faults of a lying leader: starts each lie, proves that it happened, and reports how the others reacted. */
+
+import { plural } from "../../wire/plural.ts";
 import { longestWaitMs, runOpenLoop } from "../harness/open-loop.ts";
 import { at } from "../harness/workloads.ts";
 import { requireEachOnce } from "./audit-logs.ts";
@@ -63,7 +65,7 @@ export async function censor(scene: Scene): Promise<RunningFault> {
   const end: RunningFault["end"] = async () => {
     const victim = await sending;
     if (victim.answers.length < victim.sent)
-      throw new Error(`${victim.sent - victim.answers.length} commands of the censored client got no answer`);
+      throw new Error(`${plural(victim.sent - victim.answers.length, "command")} of the censored client got no answer`);
     const { reaction, beganAt, moments } = await stop();
     if (victim.startedAt + at(victim.answers, 0).answeredMs < beganAt + moments.replaced)
       throw notHappened(`${name} got an answer while ${leader.name} was leading`);

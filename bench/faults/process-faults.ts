@@ -1,5 +1,6 @@
 /** Faults that signals cause: a leader that is killed, frozen or slow, and a follower that restarts. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { plural } from "../../wire/plural.ts";
 import type { BenchCluster } from "../harness/bench-cluster.ts";
 import { type Machine, machineAt } from "../harness/machine.ts";
 import { at } from "../harness/workloads.ts";
@@ -59,7 +60,7 @@ export async function slowLeader(scene: Scene): Promise<RunningFault> {
         beganAt,
         moments: { replaced: replacedAt && replacedAt - beganAt },
         lines: [
-          `The leader ${scene.leader.name} was suspended for ${paused} of ${time}, in ${pausesMs.length} pauses.`,
+          `The leader ${scene.leader.name} was suspended for ${paused} of ${time}, in ${plural(pausesMs.length, "pause")}.`,
         ],
       };
     },

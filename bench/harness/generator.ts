@@ -3,6 +3,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { scaledLimits } from "../../client/client.ts";
+import { plural } from "../../wire/plural.ts";
 import {
   createRegionLatencies,
   mergeRegionLatencies,
@@ -271,7 +272,7 @@ async function sendSteadily(
     return answer;
   };
   const loop = await runOpenLoop({ send }, { ...steady, drainSeconds, signal });
-  if (loop.refused > 0) throw new Error(`${loop.refused} commands failed, the first with ${loop.firstError}`);
+  if (loop.refused > 0) throw new Error(`${plural(loop.refused, "command")} failed, the first with ${loop.firstError}`);
   // Unanswered commands would delay the next measurement.
   if (loop.unanswered.length > 0)
     await keepOpen({ open: 1, perMessage: 1 }, sent.reverse().length, async () => sent.pop(), signal);

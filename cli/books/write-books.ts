@@ -11,6 +11,7 @@ import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import type { Book, Call, ModuleSummary } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { plural } from "../../wire/plural.ts";
 import type { Context } from "../context.ts";
 import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
@@ -59,14 +60,16 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
     const keeper =
       flags.keeper === undefined ? ownPrincipal(session) : principalOfFlag(session, "--keeper", flags.keeper);
     if (keeper === undefined) throw new Stop("the signer is not a member; name the keeper with --keeper");
-    const terms = `in ${code} with ${decimals} decimals, kept by ${flagOfPrincipal(session, keeper)}`;
+    const terms = `in ${code} with ${plural(decimals, "decimal")}, kept by ${flagOfPrincipal(session, keeper)}`;
     // By names, so that a replaced key does not lead to a second book.
     const isOwn = (one: Book): boolean => flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, keeper);
     const { books: named } = await session.books.list({ name });
     const old = named.find(isOwn);
     if (old !== undefined && (old.code !== code || old.decimals !== decimals))
       throw new Stop(
-        visible(`the book "${name}" exists, in ${old.code} with ${old.decimals} decimals; choose another name`),
+        visible(
+          `the book "${name}" exists, in ${old.code} with ${plural(old.decimals, "decimal")}; choose another name`,
+        ),
         exitCodes.failed,
       );
     if (old !== undefined) return say(session, `The book "${name}" is already open, ${terms}.`);
@@ -260,7 +263,7 @@ function unitsOf({ decimals }: Book, place: string, amount: string): bigint {
   const units = readAmount(amount, decimals);
   if (units !== undefined) return units;
   throw new Stop(
-    `${place}: "${visible(amount)}" is not an amount; write a plain number with at most ${decimals} decimals after a point`,
+    `${place}: "${visible(amount)}" is not an amount; write a plain number with at most ${plural(decimals, "decimal")} after a point`,
   );
 }
 

@@ -7,6 +7,7 @@ import { type ClusterLayout, nodeName } from "../../config/files/cluster-layout.
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { parseAddress } from "../../transport/address.ts";
+import { plural } from "../../wire/plural.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { FoundingFlags } from "./init.ts";
 
@@ -29,7 +30,7 @@ export function flawOfFlags(
   const refuse = (flag: string, has: string) =>
     `${flags.dir}: the cluster there ${has}; leave ${flag} out, correct each config.toml, or choose another --dir`;
   if (nodes !== undefined && nodes !== layout.nodes.length) {
-    return `${flags.dir}: the cluster there has ${layout.nodes.length} nodes; leave --nodes out, or choose another --dir`;
+    return `${flags.dir}: the cluster there has ${plural(layout.nodes.length, "node")}; leave --nodes out, or choose another --dir`;
   }
   const genesis = readGenesisFile(layout.genesis);
   if (genesis.ok && flags.application !== undefined) {
@@ -46,7 +47,7 @@ export function flawOfFlags(
     members !== undefined &&
     ![members, members - ownGateway].includes(flags.clients)
   ) {
-    return `${flags.dir}: the cluster there has ${members} clients; leave --clients out, or choose another --dir`;
+    return `${flags.dir}: the cluster there has ${plural(members, "client")}; leave --clients out, or choose another --dir`;
   }
   if (name !== undefined && genesis.ok && genesis.value.genesis.name !== name) {
     return `${flags.dir}: the cluster there is called "${genesis.value.genesis.name}"; leave --name out, or choose another --dir`;

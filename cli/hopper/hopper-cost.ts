@@ -5,6 +5,7 @@ import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
 import { type CommandCost, costsOf } from "../../hopper/tools/costs.ts";
 import { testModule } from "../../hopper/tools/test-module.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { plural } from "../../wire/plural.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
@@ -39,7 +40,7 @@ export function hopperCost(this: Context, { output }: HopperCostFlags, ...files:
     fail(
       this,
       exitCodes.failed,
-      `${failing.length} tests of ${file} fail, so their costs are incomplete; see: ${commandLine("hopper", "test", file)}`,
+      `${plural(failing.length, "test")} of ${file} failed, so the costs are incomplete; see: ${commandLine("hopper", "test", file)}`,
     );
   }
   const silent = tested.filter(({ costs }) => costs.length === 0).map(({ file }) => file);

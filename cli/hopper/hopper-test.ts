@@ -7,6 +7,7 @@ import { linesOf, positionAt } from "../../hopper/tools/places.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { type TestedModule, testModule } from "../../hopper/tools/test-module.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { plural } from "../../wire/plural.ts";
 import { type Context, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { loadFiles, loadVersion } from "./load-file.ts";
@@ -30,12 +31,8 @@ export function hopperTest(this: Context, flags: HopperTestFlags, ...files: read
   const { tests, laws, flaws } = count;
   if (loaded.length === 0) return;
   const verdict = flaws > 0 ? `${flaws} failed` : "all passed";
-  stderr.write(`${counted(tests, "test")} in both evaluators, ${counted(laws, "law")}: ${verdict}\n`);
+  stderr.write(`${plural(tests, "test")} in both evaluators, ${plural(laws, "law")}: ${verdict}\n`);
   if (flaws > 0) this.process.exitCode = exitCodes.failed;
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }
 
 function showTested(
@@ -57,7 +54,7 @@ function showTested(
     if (flaw !== undefined) lines.push(...show(flaw.message, flaw.place));
   }
   for (const [i, { name, flaw, runs: ran }] of laws.entries()) {
-    lines.push(`  ${flaw === undefined ? "ok  " : "FAIL"}  law ${name} (${counted(ran, "run")})`);
+    lines.push(`  ${flaw === undefined ? "ok  " : "FAIL"}  law ${name} (${plural(ran, "run")})`);
     if (flaw === undefined) continue;
     const args = flaw.args.map(({ name: param, value }) => `${param} = ${value}`).join(", ");
     const span = module.laws[i]?.span ?? { start: 0, end: 0 };
@@ -65,7 +62,7 @@ function showTested(
     lines.push(...show(message, span, repeat));
   }
   for (const { name, calls, neverSucceeded, flaw } of searches) {
-    lines.push(`  ${flaw === undefined ? "ok  " : "FAIL"}  invariants: ${name} (${counted(calls, "generated call")})`);
+    lines.push(`  ${flaw === undefined ? "ok  " : "FAIL"}  invariants: ${name} (${plural(calls, "generated call")})`);
     if (flaw !== undefined)
       lines.push(...show(`${flaw.message} in the test below`, flaw.place, repeat), "", flaw.test, "");
     else if (neverSucceeded.length > 0)

@@ -8,6 +8,7 @@ import { unreadable } from "../../config/files/because.ts";
 import { readMemberFolders } from "../../config/files/member-folders.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { formatAddress, parseAddress } from "../../transport/address.ts";
+import { plural } from "../../wire/plural.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -46,5 +47,5 @@ function certify(authority: Authority, file: string, { days = certificateDays, h
   writeFileSync(`${file}.next`, issueCertificate(authority, subject, days));
   renameSync(`${file}.next`, file);
   const names = [subject.name, ...subject.hosts].map((name) => JSON.stringify(name));
-  return `valid for ${days} days, for ${names.join(", ")}`;
+  return `valid for ${plural(days, "day")}, for ${names.join(", ")}`;
 }

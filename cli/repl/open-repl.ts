@@ -1,6 +1,7 @@
 /** `juno repl`: opens the prompt. */
 import { join } from "node:path";
 import { openClient, type WhichClient } from "../../client/open-client.ts";
+import { plural } from "../../wire/plural.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { runRepl } from "./repl.ts";
@@ -17,7 +18,7 @@ export async function repl(this: Context, flags: WhichClient): Promise<void> {
   const validators = client.status().validators.length;
   if (terminal)
     stderr.write(
-      `Juno: ${name} of cluster "${cluster}", ${validators} validators. Type help for help; Tab completes.\n`,
+      `Juno: ${name} of cluster "${cluster}", ${plural(validators, "validator")}. Type help for help; Tab completes.\n`,
     );
   try {
     const allDone = await runRepl({

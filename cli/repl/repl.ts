@@ -5,6 +5,7 @@ import { runFlood } from "../../client/flood.ts";
 import { ReadOnly, RequestTaken, StillPending } from "../../client/job.ts";
 import { showReceipt } from "../../client/shown-outcome.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
+import { plural } from "../../wire/plural.ts";
 import { plainReason } from "../plain-reason.ts";
 import { visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
@@ -130,7 +131,7 @@ function statusLines(client: JunoClient): string {
     ...validators.map(
       ({ id, connected, disagreed }) =>
         `validator ${id}: ${connected ? "connected" : "not connected"}${id === preferred ? ", gets commands first" : ""}` +
-        (disagreed > 0 ? `, ${disagreed} answers differ from the agreed ones` : ""),
+        (disagreed > 0 ? `, ${plural(disagreed, "answer differs", "answers differ")} from the agreed ones` : ""),
     ),
     `commands sent again: ${repeated}`,
     ...Object.entries(rejected).map(([reason, count]) => `refused answers: ${count}, ${reason}`),

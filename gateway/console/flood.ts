@@ -3,7 +3,7 @@ import { type ComponentChild, h } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Account } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
-import { count, latency, messageOf } from "./format.ts";
+import { count, latency, messageOf, plural } from "./format.ts";
 
 /** The last one is the gateway's limit. It lasts long enough to kill a leader by hand. */
 const sizes = [1000, 5000, 1_000_000] as const;
@@ -134,7 +134,7 @@ function shown(state: State): ComponentChild {
       return h(
         "p",
         { class: "flood-now" },
-        `Stopped after ${count(state.done)} results. Transfers in flight may still take effect.`,
+        `Stopped after ${plural(state.done, "result")}. Transfers in flight may still take effect.`,
       );
     case "done":
       return reportOf(state.report);
@@ -158,6 +158,8 @@ function reportOf({ count: total, seconds, p50Ms, p99Ms, failed, firstFailure }:
       figure("Half within", latency(p50Ms)),
       figure("99% within", latency(p99Ms)),
     ),
-    failed === 0 ? null : h("p", { class: "said said-bad" }, `${count(failed)} were refused: ${firstFailure ?? ""}`),
+    failed === 0
+      ? null
+      : h("p", { class: "said said-bad" }, `${plural(failed, "was", "were")} refused: ${firstFailure ?? ""}`),
   ];
 }

@@ -1,5 +1,6 @@
 /** Says how far the replica is: to callers that it cannot answer, in `/readyz`, and in the metrics. */
 import { catchUpGauges, type Gauges } from "../../cluster/http/catch-up-gauges.ts";
+import { plural } from "../../wire/plural.ts";
 import type { Health } from "../health.ts";
 import { problem } from "../http/problems.ts";
 import type { Answer, Route } from "../http/route.ts";
@@ -64,7 +65,7 @@ export function progressGauges({
 
 export function detailOfProgress({ applied, committed, failure, history }: Progress): string {
   if (failure !== undefined) return `the ledger cannot be read here: ${failure}`;
-  if (committed === undefined) return `read ${applied} entries; too few validators have answered`;
+  if (committed === undefined) return `read ${plural(applied, "entry", "entries")}; too few validators have answered`;
   const read = `read ${applied} of ${Math.max(applied, committed)} entries`;
   return history === undefined ? read : `${read}: ${detailOfHistory(history)}`;
 }

@@ -4,6 +4,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
 import type { Effect, Pending } from "../../sdk/types.ts";
+import { plural } from "../../wire/plural.ts";
 import type { Caller } from "../callers/callers.ts";
 import { hasKind, lackOf, resultScopes, sendingScopes } from "../callers/scopes.ts";
 import { type Commands, isUnderWay, type Sent, type Submission } from "../commands/commands.ts";
@@ -47,7 +48,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
   const sending = {
     method: "POST",
     headers: {
-      "Idempotency-Key": `Any text, new for each command, such as a UUID. A repeated request with this key takes effect once. This gateway keeps a key for ${commands.keys.keyHours} hours after its result.`,
+      "Idempotency-Key": `Any text, new for each command, such as a UUID. A repeated request with this key takes effect once. This gateway keeps a key for ${plural(commands.keys.keyHours, "hour")} after its result.`,
     },
     effectIfUnread: (headers: IncomingHttpHeaders): Effect => (keyOf(headers) === undefined ? "never" : "unknown"),
     onMalformed: async (flaw: Flaw, call: RawCall) => malformed(commands, flaw, call),

@@ -1,5 +1,6 @@
 /** Formats an audit's report as text. */
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../../wire/commanders.ts";
+import { plural } from "../../wire/plural.ts";
 import type { Range } from "../backup/copy-log.ts";
 import type { AuditReport } from "./audit.ts";
 import type { FilesReport } from "./audit-files.ts";
@@ -20,14 +21,13 @@ export function auditText(report: AuditReport | FilesReport): string {
     return report.index === 0 ? `bad: ${report.reason}` : `bad at index ${report.index}: ${file}${report.reason}`;
   }
   const open = report.entries - report.committed;
-  const certificates = report.certificates === 1 ? "certificate" : "certificates";
   return [
-    `ok: ${report.entries} entries, every hash and every client's signature is right`,
-    `committed: up to index ${report.commitIndex}, by ${report.certificates} kept ${certificates}`,
+    `ok: ${plural(report.entries, "entry", "entries")}, every hash and every client's signature is right`,
+    `committed: up to index ${report.commitIndex}, by ${plural(report.certificates, "kept certificate")}`,
     ...("missing" in report ? report.missing : []).map((range) => `missing: ${rangeText(range)}`),
-    ...(open === 0 ? [] : [`not yet committed: ${open} entries above it`]),
+    ...(open === 0 ? [] : [`not yet committed: ${plural(open, "entry", "entries")} above it`]),
     `head: ${report.head}`,
-    ...[...report.clients].map(([client, count]) => `${nameOf(client)}: ${count} entries`),
+    ...[...report.clients].map(([client, count]) => `${nameOf(client)}: ${plural(count, "entry", "entries")}`),
     ...(report.changes.length === 0 ? [] : [...report.changes.map(changeText), ...report.keys.map(keyText)]),
   ].join("\n");
 }

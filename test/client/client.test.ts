@@ -204,7 +204,7 @@ test("too few addresses for an agreement are refused", async (t) => {
   const { genesis, clientKey, urls } = cluster;
   const options = { genesis, client: testClient, secretSeed: clientKey.secretSeed, urls: urls.slice(3) };
   await t.throwsAsync(connect(options), {
-    message: /urls lists 1 validators, but 2 must agree on each answer; list all validators/,
+    message: /urls lists 1 validator, but 2 must agree on each answer; list all validators/,
   });
 });
 

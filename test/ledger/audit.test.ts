@@ -303,6 +303,6 @@ test("entries of validators and clients are counted separately", (t) => {
   } as const;
   t.deepEqual(auditText(report).split("\n").slice(-2), [
     "client 3: 5 entries",
-    "validator 2 (time and checkpoints): 1 entries",
+    "validator 2 (time and checkpoints): 1 entry",
   ]);
 });

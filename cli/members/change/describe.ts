@@ -2,6 +2,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Change, Put, Step } from "../../../wire/change.ts";
 import { approversOf, thresholdOf } from "../../../wire/configuration.ts";
+import { plural } from "../../../wire/plural.ts";
 import { type Configuration, sameBytes } from "../../../wire/types.ts";
 import { visible } from "../../print-data.ts";
 import { type Kind, membersOf, type Node } from "./steps.ts";
@@ -38,7 +39,7 @@ function describeStep(current: Configuration, nodes: ReadonlyMap<number, string>
       return `${named(join)} ${join.length === 1 ? "becomes a validator" : "become validators together"} when caught up${leaving}`;
     }
     case "threshold":
-      return `${step.value} admins must approve each change; now it is ${thresholdOf(current)} of ${approversOf(current).length}`;
+      return `${plural(step.value, "admin")} must approve each change; now it is ${thresholdOf(current)} of ${approversOf(current).length}`;
     case "readOnly":
       return step.value === ""
         ? "ends read-only mode"
