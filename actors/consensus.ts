@@ -18,7 +18,7 @@ import { isGathering } from "../consensus/pacing/batching.ts";
 import { declareWork, restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
-import { forgottenIn } from "../consensus/rolled-back.ts";
+import { type Forgotten, forgottenIn } from "../consensus/rolled-back.ts";
 import {
   type State as Core,
   type Config as CoreConfig,
@@ -72,7 +72,7 @@ export type Io = {
    * Called when peers prove that this node signed something that its store does not have. Throws: the node could
    * contradict its own votes.
    */
-  readonly forgotten: (what: string) => void;
+  readonly forgotten: (what: Forgotten) => void;
 };
 
 export type State = {

@@ -18,6 +18,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { lockFolder } from "../ledger/store/lock.ts";
 import type { Checked } from "../wire/types.ts";
 import { endFirstStart } from "./files/first-start.ts";
+import { OldStoreError, oldStoreReason, unmarkRestoredStore } from "./files/old-store.ts";
 import { flawOfOldStore, noteReached } from "./files/reached.ts";
 import { stuckMs } from "./http/limits.ts";
 import { openHttp } from "./http/open-http.ts";
@@ -103,8 +104,9 @@ export async function runNodeOn(
         logger[level](facts, text);
       },
       onStore: (durable) => {
-        const flaw = flawOfOldStore(config.node.key, durable);
-        if (flaw !== undefined) throw new Error(flaw);
+        unmarkRestoredStore(config.node.data, durable);
+        const flaw = oldStoreReason(config.node.data) ?? flawOfOldStore(config.node.key, durable);
+        if (flaw !== undefined) throw new OldStoreError(flaw);
         const ended = endFirstStart(config.node.key, config.node.data);
         if (!ended.ok) throw new Error(ended.reason);
       },
@@ -118,7 +120,9 @@ export async function runNodeOn(
     await Promise.all([control?.close(), http?.close()]);
     lock.value.release();
     if (isAbortedStart(error, stop)) return "stopped";
-    return { ok: false, reason: error instanceof Error ? error.message : String(error), configuration: false };
+    // A node on its own is restarted until its store is restored. Restarts of a shared process would keep the neighbours down.
+    const configuration = error instanceof OldStoreError && (threads?.nodes ?? 1) > 1;
+    return { ok: false, reason: error instanceof Error ? error.message : String(error), configuration };
   }
   const tuning = tuneHeapLater();
   const running = node;

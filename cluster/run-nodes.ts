@@ -1,6 +1,6 @@
 /**
  * Runs one node in this process, or several that share its threads. If one of them fails, all stop.
- * A node with a wrong configuration, such as a removed member, has not used the threads: the others run without it.
+ * A node with a wrong configuration, such as a removed member, or with an old store leaves nothing on the threads: the others run without it.
  */
 import { setMaxListeners } from "node:events";
 import type { NodeConfig } from "../config/node-config.ts";

@@ -7,8 +7,23 @@ import type { Certificate, ElectionProof, Endorsement } from "../wire/types.ts";
 import type { Event } from "./protocol.ts";
 import { comparePoints, pointOf, type State } from "./state.ts";
 
-/** Names the signed message that this event shows and this node has forgotten; undefined if there is none. */
-export function forgottenIn(state: State, event: Event): string | undefined {
+/** A message that this node has signed, with the facts by which a later start recognises a store that has it. */
+export type Forgotten = {
+  /** Such as "its vote for node 2 in term 3". */
+  readonly text: string;
+  /** The field of the durable state that the message required. */
+  readonly kind: "vote" | "acknowledged" | "lock";
+  /** Where its configuration began: terms begin again at each change. */
+  readonly changeIndex: number;
+  readonly term: number;
+  readonly index?: number;
+  readonly candidate?: number;
+  /** The old store has since acknowledged entries in this term, which must not make it pass for the newest one. */
+  readonly laterTerm?: number;
+};
+
+/** The signed message that this event shows and this node has forgotten; undefined if there is none. */
+export function forgottenIn(state: State, event: Event): Forgotten | undefined {
   switch (event.kind) {
     case "appendEntries":
       return event.header.proof && forgottenVote(state, event.header.proof);
@@ -33,26 +48,31 @@ export function forgottenIn(state: State, event: Event): string | undefined {
   }
 }
 
-function forgottenVote(state: State, proof: ElectionProof): string | undefined {
+function forgottenVote(state: State, proof: ElectionProof): Forgotten | undefined {
   const { term, leader } = proof;
   if (!isSigner(state, proof.endorsements) || term < state.term) return undefined;
   if (term === state.term && state.vote?.candidate === leader) return undefined;
-  return `its vote for node ${leader} in term ${term}`;
+  const text = `its vote for node ${leader} in term ${term}`;
+  return { text, kind: "vote", changeIndex: state.origin.index, term, candidate: leader };
 }
 
 /** Earlier terms count too: a node may join an election before any peer has shown it a certificate. */
-function forgottenAcknowledgement(state: State, certificate: Certificate): string | undefined {
+function forgottenAcknowledgement(state: State, certificate: Certificate): Forgotten | undefined {
   const { term, index } = certificate;
   const known = term < state.term ? state.acknowledgedBefore : { term: state.term, index: state.acknowledged };
   if (!isSigner(state, certificate.endorsements) || comparePoints(certificate, known) <= 0) return undefined;
-  return `its acknowledgement of index ${index} in term ${term}`;
+  const text = `its acknowledgement of index ${index} in term ${term}`;
+  const later = term < state.term && state.acknowledged > 0 ? { laterTerm: state.term } : {};
+  return { text, kind: "acknowledged", changeIndex: state.origin.index, term, index, ...later };
 }
 
 /** A vote to commit requires a lock that is at least as high, and locks only rise. */
-function forgottenCommitVote(state: State, certificate: Certificate): string | undefined {
+function forgottenCommitVote(state: State, certificate: Certificate): Forgotten | undefined {
   if (!isSigner(state, certificate.endorsements)) return undefined;
   if (comparePoints(certificate, pointOf(state, state.lock)) <= 0) return undefined;
-  return `its vote to commit index ${certificate.index} in term ${certificate.term}`;
+  const { term, index } = certificate;
+  const text = `its vote to commit index ${index} in term ${term}`;
+  return { text, kind: "lock", changeIndex: state.origin.index, term, index };
 }
 
 function isSigner({ config }: State, endorsements: readonly Endorsement[]): boolean {

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { oldStoreReason } from "../../cluster/files/old-store.ts";
 import { stateFaults } from "../../cluster/http/readiness.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
@@ -31,6 +32,8 @@ type Answer = StatusRow & { readonly reason?: string; readonly busy?: true };
 /** `spared` is the data folder of an application's node that was not asked for its hash yet. */
 type FirstAnswer = Answer & { readonly spared?: string };
 
+const oldStoreNote = "old store";
+
 export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const { stdout, stderr, env } = this.process;
   const layout = findCluster(flags.dir);
@@ -43,13 +46,18 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
       const read = readNodeConfig(config, env, {});
       if (!read.ok) return { name, note: "bad config", reason: read.reason };
       const { data, application } = read.value.node;
+      const reason = oldStoreReason(data);
+      if (reason !== undefined) return { name, note: oldStoreNote, reason };
       if (application !== undefined && flags.hash === undefined)
         return { ...(await ask(name, data, flags.timeout, false)), spared: data };
       return ask(name, data, flags.timeout, flags.hash ?? true);
     }),
   );
   const answers = await Promise.all(first.map((answer) => withHashIfNeeded(answer, first, flags)));
-  const down = layout.value.nodes.filter((_, i) => answers[i]?.note === "down").map(({ id }) => id);
+  const idsWith = (note: string): number[] =>
+    layout.value.nodes.filter((_, i) => answers[i]?.note === note).map(({ id }) => id);
+  const withOldStore = idsWith(oldStoreNote);
+  const down = [...idsWith("down"), ...withOldStore];
   const headline = missingQuorum(
     answers.flatMap(({ status }) => status ?? []),
     down,
@@ -67,7 +75,9 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const differences = contradictions(answers);
   if (flags.output !== "table") for (const line of differences) stderr.write(`${line}\n`);
   if (known.length > 0) {
-    const hasFault = known.some((node) => node.left !== undefined || stateFaults(node).length > 0);
+    // The folder of a node that has been replaced may remain.
+    const lacksValidator = known.some(({ peers }) => peers.some(({ id }) => withOldStore.includes(id)));
+    const hasFault = lacksValidator || known.some((node) => node.left !== undefined || stateFaults(node).length > 0);
     if (headline !== undefined || hasFault || differences.length > 0) this.process.exitCode = exitCodes.failed;
     return;
   }

@@ -7,6 +7,7 @@ import { stopScale } from "../../config/shared-processors.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { OldStoreError } from "../files/old-store.ts";
 import { statusOf } from "../status/collect-status.ts";
 import type { NodeStatus, Wanted } from "../status/node-status.ts";
 import type { NodeSetup, Note, OpenedState } from "../threads/boot.ts";
@@ -39,6 +40,8 @@ export type NodeEvents = {
 
 /** How long actors may take to finish before their threads are ended. */
 const stopMs = 1_500;
+/** The same after a refused start. Actors may still be loading their code then, on a thread that replays the neighbours' logs. */
+const refusedStopMs = 60_000;
 
 /**
  * Starts a node; rejects with one line if the store, a port or an engine cannot be used. If `stop` aborts during the start, it ends the
@@ -69,7 +72,7 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
       },
     };
   } catch (error) {
-    await crew.terminate();
+    await (error instanceof OldStoreError ? stopParts(crew, refusedStopMs) : crew.terminate());
     throw error;
   } finally {
     started.abort();

@@ -3,12 +3,14 @@ import { getHeapStatistics } from "node:v8";
 import { describe, quietTicks, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
+import type { Forgotten } from "../../consensus/rolled-back.ts";
 import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { createEntryChain } from "../../pools/entry-chain.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { markOldStore } from "../files/old-store.ts";
 import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
@@ -37,11 +39,8 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
   const shell = runShell<"consensus">({ ports, behaviour, mailboxMax: setup.mailboxMax });
   const io = {
     note: (level: "info" | "warn", text: string, facts: object) => notes.postMessage({ level, text, facts }),
-    forgotten: (what: string) => {
-      throw new Error(
-        `the store is older than what this node has signed: peers have ${what}. It is an old backup, or another process ` +
-          "uses this key. Restore the newest store, and never start this one again",
-      );
+    forgotten: (what: Forgotten) => {
+      throw new Error(markOldStore(setup.dataFolder, what));
     },
   };
   let catchUp: RunningCatchUp | undefined;

@@ -9,7 +9,7 @@ import { append, certificate, commands, config, none, proof } from "../consensus
 const io: Io = {
   note: () => undefined,
   forgotten: (what) => {
-    throw new Error(`forgotten: ${what}`);
+    throw new Error(`forgotten: ${what.text}`);
   },
 };
 

@@ -2,7 +2,7 @@ import test from "ava";
 import { checkCount } from "../../pools/signature-batch.ts";
 import { commandAt } from "../../wire/entries.ts";
 import { greetingOf } from "../../wire/greeting.ts";
-import type { Body, ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
+import type { Body, Certificate, ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
 import {
   certificateOf,
@@ -467,3 +467,33 @@ for (const [name, [checks, end]] of Object.entries(endsOfGathering)) {
     );
   });
 }
+
+// A certificate with a node's own name can stop that node for good (cluster/files/old-store.ts).
+test("no certificate passes with one forged signature, whichever validator it names", (t) => {
+  const passed = (forgedAt?: number): number[] => {
+    const signed = <Signed extends Pick<Certificate, "endorsements">>(certificate: Signed): Signed => ({
+      ...certificate,
+      endorsements: certificate.endorsements.map((endorsement, at, all) =>
+        at === forgedAt ? { ...endorsement, signature: all.at(at - 1).signature } : endorsement,
+      ),
+    });
+    const point = pointOf(3, 4, digest(1));
+    const lock = signed(certificateOf("replication", point));
+    const commit = signed(certificateOf("commit", point));
+    const changes = [
+      ["appendEntries", { proof: signed(bodyOf("appendEntries").value.proof) }],
+      ["requestVote", { lock }],
+      ["requestVoteResponse", { granted: false, voterLock: lock }],
+      ["syncResponse", { end: { $case: "replication", value: lock } }],
+      ["syncResponse", { end: { $case: "commit", value: commit } }],
+    ] as const;
+    return changes.map(([$case, change]) => {
+      const bench = receiverBench();
+      bench.frame("peer", frameOf({ $case, value: { ...bodyOf($case).value, ...change } } as Body));
+      bench.answerAll();
+      return told(bench).filter((kind) => /^(append|request|sync|certificate)/.test(kind)).length;
+    });
+  };
+  t.deepEqual(passed(), [1, 1, 1, 1, 1]);
+  for (const place of [0, 1, 2]) t.deepEqual(passed(place), [0, 0, 0, 0, 0]);
+});

@@ -15,7 +15,7 @@ const in5 = (index: number): Partial<Durable> => ({
 });
 
 function inElection(state: State, term: number, leader: number): string | undefined {
-  return forgottenIn(state, append(state, term, leader, [], { proof: proof(term, leader) }));
+  return forgottenIn(state, append(state, term, leader, [], { proof: proof(term, leader) }))?.text;
 }
 
 test("a proof of election with a vote of its own that it does not know", (t) => {
@@ -40,7 +40,7 @@ function inLock(state: State, term: number, index: number): string[] {
       header: { ...header, end: { $case: "replication", value: lock } },
       entries: commands([]),
     }),
-  ].map((what) => what ?? "nothing");
+  ].map((what) => what?.text ?? "nothing");
 }
 
 test("a replication certificate with an acknowledgement of its own that it does not know", (t) => {
@@ -72,7 +72,7 @@ test("a commit certificate with a vote of its own above its lock", (t) => {
         end: { $case: "commit", value: certificate(term, index, genesis) },
       },
       entries: commands([]),
-    });
+    })?.text;
   const locked = { ...in5(7), lock: certificate(5, 6, genesis) };
   t.is(inCommit(member(locked), 5, 6), undefined);
   t.is(inCommit(member(locked), 4, 9), undefined);
@@ -84,7 +84,7 @@ test("a commit certificate with a vote of its own above its lock", (t) => {
 test("certificates that a leader passes on show forgotten votes too", (t) => {
   const state = member({ ...in5(7), lock: certificate(5, 6, genesis) });
   const inPassed = (kind: "replicated" | "committed", index: number): string | undefined =>
-    forgottenIn(state, { kind, certificate: certificate(5, index, genesis) });
+    forgottenIn(state, { kind, certificate: certificate(5, index, genesis) })?.text;
   t.is(inPassed("replicated", 7), undefined);
   t.is(inPassed("replicated", 8), "its acknowledgement of index 8 in term 5");
   t.is(inPassed("committed", 6), undefined);

@@ -1,15 +1,17 @@
 /** B31 with real processes: a node whose store is an old backup ends once its peers show it what it has signed since. */
-import { cpSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { reachedFile } from "../../cluster/files/reached.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 
-test("a node that goes on from an old backup of its store ends, and says why", async (t) => {
+test("a node that goes on from an old backup of its store ends, says why, and stays away until its newest store is back", async (t) => {
   t.timeout(240_000);
   const cluster = await makeCluster(4);
-  t.teardown(cluster.dispose);
   const { layout } = cluster;
+  const juno = (...args: string[]) => runJunoHere([...args, "--dir", layout.dir]);
+  t.teardown(() => juno("down").then(cluster.dispose));
   const data = join(layout.nodes[2]?.dir ?? "", "data");
   const backup = join(layout.dir, "backup");
   // Three of four are a quorum that needs each of them: its name is in every certificate.
@@ -29,6 +31,8 @@ test("a node that goes on from an old backup of its store ends, and says why", a
     async () => ((await cluster.status(2))?.durable?.commitIndex ?? 0) >= index || undefined,
   );
   await cluster.end(2, "SIGTERM");
+  const newest = join(layout.dir, "newest");
+  cpSync(data, newest, { recursive: true });
   rmSync(data, { recursive: true });
   cpSync(backup, data, { recursive: true });
   // The note next to its key is newer than the data folder.
@@ -43,6 +47,35 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   const code = await eventually("the end of the node", () => Promise.race([exited, wait()]));
   t.is(code, 1);
   t.regex(cluster.processes[2]?.output ?? "", /the store is older than what this node has signed: peers have its /);
+
+  // No peer runs that could show the proof again.
+  for (const node of [0, 1]) await cluster.end(node, "SIGTERM");
+  const reason = /node2.data.ledger\.sqlite: the store is older .* Restore the newest store.* remove \S+old-store/;
+  const again = cluster.start(2, oneThread);
+  t.is(await eventually("the refusal", () => Promise.race([again.exited, wait()])), 1);
+  t.regex(again.output, reason);
+
+  const up = await juno("up", "--processes", "1", "--layout", "single", "--detach", "--no-gateway");
+  t.is(up.code, 0, up.stderr);
+  t.regex(up.stderr, /Down or behind: .*node2/);
+  const without = await client.send("AdjustAccount a 4");
+  const status = await juno("status");
+  t.is(status.code, 1);
+  t.regex(status.stdout, /node2 +old store/);
+  t.regex(status.stderr, reason);
+  t.regex(readFileSync(join(layout.dir, "node2/node.log"), "utf8"), reason);
+  t.notRegex(readFileSync(join(layout.dir, "node0/node.log"), "utf8"), reason);
+
+  // This restore leaves the marker in the folder.
+  for (const end of ["", "-wal", "-shm"]) rmSync(join(data, `ledger.sqlite${end}`), { force: true });
+  cpSync(newest, data, { recursive: true });
+  cluster.start(2, oneThread);
+  await eventually(
+    "the return",
+    async () => ((await cluster.status(2))?.appliedIndex ?? 0) >= without.index || undefined,
+  );
+  t.false(existsSync(join(data, "old-store")));
+  t.is((await juno("status")).code, 0);
 });
 
 function wait(): Promise<undefined> {

@@ -117,7 +117,7 @@ function startConsensus({ node, around }: Life, durable: Durable): consensus.Sta
         seed: random.between(0, 2 ** 31),
       },
     },
-    { note: (_, text) => around.onNote(node, text), forgotten: (what) => around.onForgotten(node, what) },
+    { note: (_, text) => around.onNote(node, text), forgotten: (what) => around.onForgotten(node, what.text) },
   );
 }
 

@@ -103,7 +103,7 @@ export async function up(options: UpOptions): Promise<UpReport> {
 }
 
 const gatewayName = "gateway";
-const leftOutEnd: End = { code: 2, signal: null, how: "a wrong configuration" };
+const leftOutEnd: End = { code: 2, signal: null, how: "left out of its process" };
 
 /** A node or the gateway. */
 type Member = {
@@ -158,7 +158,7 @@ function superviseProcess(
       view.log(undefined, `${subject} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`);
     },
     onGone: ({ code, how }) => {
-      const wrong = isShared ? "the configuration that it names" : members[0]?.config;
+      const wrong = isShared ? "the file that it names" : members[0]?.config;
       const next =
         code === 0 ? "another program or person stopped it" : `correct ${wrong}, then start the cluster again`;
       view.log(undefined, `${subject} is down and will not be restarted (${how}): ${next}`);
