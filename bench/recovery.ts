@@ -1,8 +1,8 @@
 /** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FaultKind, type Moment, momentMetrics, othersMetric, victimMetric } from "./faults/fault.ts";
-import { faultKinds } from "./faults/fault-kinds.ts";
+import { type FaultKind, othersMetric } from "./faults/fault.ts";
+import { faultKinds, isAudited } from "./faults/fault-kinds.ts";
 import {
   type BegunFault,
   type EndedFault,
@@ -10,10 +10,11 @@ import {
   requireWholeLog,
   startFaultyCluster,
 } from "./faults/faulty-cluster.ts";
+import { pictures, victimSeries, waitMetric } from "./faults/recovery-pictures.ts";
 import { timeText } from "./faults/story-words.ts";
 import type { BenchCluster } from "./harness/bench-cluster.ts";
 import { startSecondsOf, warmUpSecondsOf } from "./harness/durations.ts";
-import { type Fault, faultNames } from "./harness/flags.ts";
+import type { Fault } from "./harness/flags.ts";
 import { watchOtherPrograms } from "./harness/machine.ts";
 import { type Answer, longestWaitMs, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
@@ -22,10 +23,9 @@ import { type WarmUp, warmUp } from "./harness/warm-up.ts";
 import { demoOf } from "./harness/workloads.ts";
 import { type Figure, openLoopFigures } from "./regions/region-figures.ts";
 import { advisedScale } from "./regions/regions.ts";
-import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
-import type { Measured, RunFile } from "./report/run-file.ts";
-import type { Row, Spread, Summary } from "./report/series.ts";
-import { labelled, ofMetric, spreadOf } from "./report/series.ts";
+import type { Measured } from "./report/run-file.ts";
+import type { Row } from "./report/series.ts";
+import { labelled } from "./report/series.ts";
 
 export type RecoveryFlags = CommonFlags & {
   readonly nodes: number;
@@ -45,19 +45,8 @@ const drainSeconds = 20;
 const secondsAfterGradual = 12;
 /** The picture shows at least so much of the time after the cluster has reacted. */
 const afterSettlingMs = 1000;
-const waitMetric = "longest wait of a command";
-const victimSeries = "censored client";
 const warmUpFloods = [{ batched: false, open: 256 }];
 const shortWarmUp = { count: 500 };
-
-const limitText = "Limited by the time that followers need to notice the fault and elect a leader.";
-
-const momentLabels: readonly (readonly [Moment, string])[] = [
-  ["noticed", "noticed"],
-  ["replaced", "replaced"],
-  ["restarted", "started again"],
-  ["caughtUp", "caught up"],
-];
 
 export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
 
@@ -135,10 +124,6 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     session.say(`${labelled(`run ${run} of ${runs}`, name)}: ${result}`);
   });
   return { settings, rows, samples, errors: [], notes };
-}
-
-function isAudited(fault: Fault): boolean {
-  return !faultKinds[fault].onlyStops;
 }
 
 function gapFigures({ gapMs, silenceMs, caught }: Recovery, event: string): Figure[] {
@@ -295,95 +280,4 @@ export function latencyRows(answers: readonly Answer[], faultMs: number, run: nu
 function errorOf({ unanswered, refused }: OpenLoop, waitedSeconds: number): string {
   if (refused > 0) return `${refused} commands were refused`;
   return `${unanswered.length} commands had no answer ${waitedSeconds} s after the last was sent`;
-}
-
-function pictures(file: RunFile): Picture[] {
-  const { setup, settings, summary } = file;
-  const latencies = file.samples.filter(({ metric }) => metric === "latency");
-  if (latencies.length === 0) return throughputPictures(file);
-  // The mark spans all values, which gives all panels the same scale.
-  const { min, max } = spreadOf(latencies.map(({ value }) => value));
-  const hasMoments = momentLabels.some(([moment]) => ofMetric(summary, momentMetrics[moment]).length > 0);
-  // The labels of moments stand above all curves. They are placed by the ends of the axis, which are powers of ten.
-  const span = hasMoments
-    ? { min: 10 ** Math.floor(Math.log10(min)), max: 10 ** Math.ceil(Math.log10(4 * max)) }
-    : { min, max };
-  const mark = [span.min, span.max].map((y) => ({ series: "fault", x: 0, y }));
-  const waits = ofMetric(summary, waitMetric);
-  const faultOf = (series: string): Fault => faultNames.find((name) => name === series) ?? "kill";
-  const runs = Number(settings.runs);
-  const panels = waits.map(({ series, median }): Panel => {
-    const rows = latencies.filter((row) => row.series.startsWith(series));
-    const own = summary.filter((figure) => figure.series === series);
-    // In run files of version 0.8, the longest wait leaves out the censored client.
-    const longestMs = Math.max(median, ofMetric(own, victimMetric)[0]?.median ?? 0);
-    const lineOf = (row: Row): string =>
-      labelled(`run ${row.run}`, row.series.endsWith(victimSeries) ? victimSeries : "");
-    return {
-      title: `${faultKinds[faultOf(series)].title}: longest wait ${Math.round(longestMs).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
-      width: 760,
-      height: 150,
-      x: { title: "when the command was due, in seconds from the fault (dashed)" },
-      y: { title: "latency, ms", scale: "log" },
-      marks: [
-        {
-          kind: "line",
-          dots: false,
-          points: rows.map((row) => ({ series: lineOf(row), x: Number(row.x) / 1000, y: row.value })),
-        },
-        { kind: "guide", points: mark },
-        ...momentMarks(own, runs, span),
-      ],
-    };
-  });
-  const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes${settings.regions ? " in emulated regions" : ""}; the slowest command of every ${settings.binMs} ms`;
-  const faults = waits.map(({ series }) => faultOf(series));
-  const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
-  const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";
-  return [picture("recovery", setup, { question, load, limit }, panels, 1)];
-}
-
-/** A dashed line for each moment, at the median of the runs that had it. Each is lower than the one before, so that no label crosses a line. */
-function momentMarks(figures: readonly Summary[], runs: number, span: Omit<Spread, "median">): Panel["marks"] {
-  const moments = momentLabels.flatMap(([moment, label]) =>
-    ofMetric(figures, momentMetrics[moment]).map((figure) => ({ ...figure, label })),
-  );
-  return moments.flatMap((moment, place): Panel["marks"] => {
-    const x = moment.median / 1000;
-    const top = span.max / (span.max / span.min) ** (0.1 * (place + 1));
-    const where = moment.runs < runs ? `, in ${moment.runs} of ${runs} runs` : "";
-    const series = `${moment.label} after ${timeText(moment.median)}${where}`;
-    return [
-      { kind: "guide", points: [span.min, top].map((y) => ({ series, x, y })) },
-      { kind: "label", align: "left", points: [{ series, x, y: top }] },
-    ];
-  });
-}
-
-/** Run files before version 0.6 have no latencies. */
-function throughputPictures({ setup, settings, summary, samples }: RunFile): Picture[] {
-  const gap = summary.find(({ metric }) => metric.startsWith("gap"));
-  const until = Number(settings.secondsAfter) * 1000;
-  const shown = samples.filter(({ x }) => Number(x) <= until);
-  // Waiting commands are all answered at once; the full peak would flatten the rest of the curve.
-  const highest = Number(settings.rate) * 3;
-  const kill = [0, highest].map((y) => ({ series: "kill", x: 0, y }));
-  const panels = Array.from({ length: Number(settings.runs) }, (_, i): Panel => {
-    const rows = shown.filter(({ run }) => run === i + 1);
-    return {
-      title: `Run ${i + 1}`,
-      width: 680,
-      height: 110,
-      x: { title: "ms from the kill of the leader" },
-      y: { title: "commands/s", max: highest },
-      marks: [
-        { kind: "line", dots: false, points: samplePoints(rows) },
-        { kind: "guide", points: kill },
-      ],
-    };
-  });
-  const gapText = gap === undefined ? "" : `: median gap ${Math.round(gap.median)} ms`;
-  const title = "How long does the cluster pause when its leader is killed?";
-  const load = `${settings.nodes} nodes at ${settings.rate} commands/s${gapText}`;
-  return [picture("recovery", setup, { question: title, load, limit: limitText }, panels, 1)];
 }

@@ -38,3 +38,7 @@ export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
   },
   restart: { title: "A follower is killed and restarts", isGradual: true, begin: restartFollower },
 };
+
+export function isAudited(fault: Fault): boolean {
+  return !faultKinds[fault].onlyStops;
+}
