@@ -13,7 +13,7 @@ import { overridesOf } from "./overrides.ts";
 
 export type StartFlags = { readonly config: readonly string[]; readonly set?: readonly string[] };
 
-/** A node ends within two seconds of a signal, even if one of its threads is stuck. */
+/** A node with its own process ends within two seconds of a signal, even if one of its threads is stuck. */
 const stopMsMax = 1_800;
 /** A write that is under way then gets this much longer, so that a slow disk is no failure. `up` kills a node after five seconds. */
 const lastWriteMs = 2_800;

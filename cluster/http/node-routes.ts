@@ -70,7 +70,7 @@ async function respond(
     case "/livez":
       return plainText("alive\n", 200);
     case "/readyz": {
-      const checks = readyChecks(await status());
+      const checks = readyChecks(await status(), search.has("standby"));
       return plainText(readyText(checks, search.has("verbose")), checks.every(({ ok }) => ok) ? 200 : 503);
     }
     case "/metrics":

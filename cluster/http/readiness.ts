@@ -46,7 +46,8 @@ export function stateFaults({ disagreement, missingApplication: missing }: NodeS
   ];
 }
 
-export function readyChecks(status: NodeStatus): ReadyCheck[] {
+/** A standby knows no leader. With `allowsStandby`, it passes instead if it knows how far the validators have come. */
+export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyCheck[] {
   const { starting, leader, left, catchUp, commitIndex, appliedIndex, stuck } = status;
   const { validators, quorum, connected } = connectedValidators(status);
   // A standby follows no leader, so its start never ends.
@@ -69,9 +70,20 @@ export function readyChecks(status: NodeStatus): ReadyCheck[] {
           },
         ]
       : []),
-    { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
+    allowsStandby && status.membership === "standby"
+      ? standbyCheck(catchUp?.knownIndex)
+      : { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
     { name: "quorum", ok: connected >= quorum, detail: `${connected} of ${validators} connected, ${quorum} needed` },
   ];
+}
+
+function standbyCheck(knownIndex: number | undefined): ReadyCheck {
+  const ok = knownIndex !== undefined;
+  return {
+    name: "standby",
+    ok,
+    detail: ok ? `the validators are at index ${knownIndex}` : "too few validators answer",
+  };
 }
 
 /** One line, or every check, in the format of Kubernetes' own servers. */

@@ -97,7 +97,10 @@ function headlessService(): Resource {
   return resource("v1", "Service", "juno", { spec });
 }
 
-/** Lets Kubernetes evict only as many validators at a time as may crash. A cluster that tolerates none could never be moved. */
+/**
+ * Lets Kubernetes evict only as many nodes at a time as validators may crash. It covers standbys too, since they may have been promoted
+ * after the export. A cluster that tolerates no crash could never be moved, so it gets no budget.
+ */
 function disruptionBudget(validators: number): Resource[] {
   const maxUnavailable = validators - quorumOf(validators);
   if (maxUnavailable === 0) return [];

@@ -89,7 +89,8 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
         args: [verb, "--config", `${folder}/${volumeName}/config.toml`],
         ports: [{ name: "http", containerPort: httpPort }],
         livenessProbe: { ...probe("/livez"), failureThreshold: 6 },
-        readinessProbe: probe("/readyz"),
+        // A pod that is not ready uses up the disruption budget. The node knows its present role, which an export cannot.
+        readinessProbe: probe(verb === "start" ? "/readyz?standby" : "/readyz"),
         resources: { requests: { cpu: "500m", memory: verb === "start" ? `${mebibytesForSpread}Mi` : "512Mi" } },
         securityContext,
         volumeMounts: [own, { name: "tmp", mountPath: "/tmp" }],

@@ -50,6 +50,16 @@ test("a node is alive at once, and ready when its log is replayed, a leader know
   t.regex(returned.text, /\[-\] behind: catching up after the start, at index \d+ of 80000/);
   const standby = await served(t, () => sampleStatus({ catchUp, membership: "standby", leader: null }));
   t.notRegex((await standby.get("/readyz?verbose")).text, /behind/);
+  t.deepEqual([(await standby.get("/readyz")).code, (await standby.get("/readyz?standby")).code], [503, 200]);
+  for (const change of [
+    { membership: "validator" },
+    { membership: "removed" },
+    { catchUp: { ...catchUp, isBehind: true } },
+    { catchUp: { ...catchUp, knownIndex: undefined } },
+  ] as const) {
+    const other = await served(t, () => sampleStatus({ catchUp, membership: "standby", leader: null, ...change }));
+    t.is((await other.get("/readyz?standby")).code, 503, JSON.stringify(change));
+  }
 
   const away = { id: 1, connected: false, queuedBytes: 0, dropped: 0 };
   const lonely = sampleStatus({ leader: null, starting: { applied: 45, total: 100 }, peers: [away, away, away] });
