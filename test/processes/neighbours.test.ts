@@ -1,11 +1,11 @@
 /** Nodes of one process decide by themselves, start again by themselves, and fail together. */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { up } from "../../cluster/ops/launch/launcher.ts";
+import { type UpReport, up } from "../../cluster/ops/launch/launcher.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { openLinks } from "../../config/links.ts";
@@ -17,6 +17,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clientsEntries } from "../e2e/clients-entries.ts";
 import { eventually, importing, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
+import { writeMutatedActors } from "../loading/bundle.ts";
 import { startShared } from "./shared-process.ts";
 
 const all = [0, 1, 2, 3];
@@ -27,12 +28,52 @@ async function newCluster(t: ExecutionContext): Promise<TestCluster> {
   return cluster;
 }
 
+/** Runs the launcher, with all nodes in one process. */
+function launch(
+  t: ExecutionContext,
+  cluster: TestCluster,
+  more: object = {},
+): { shown: () => string; end: () => Promise<UpReport> } {
+  const stop = new AbortController();
+  let shown = "";
+  const output = {
+    write: (text: string) => {
+      shown += text;
+      return true;
+    },
+    on: () => output,
+    removeListener: () => output,
+  } as never;
+  const { nodes } = cluster.layout;
+  const ending = up({
+    nodes,
+    processes: 1,
+    env: { ...process.env, JUNO_THREADS_LAYOUT: "auto", ...more },
+    stop: stop.signal,
+    stdout: output,
+    stderr: output,
+  });
+  const end = (): Promise<UpReport> => {
+    stop.abort();
+    return ending;
+  };
+  t.teardown(async () => void (await end()));
+  return { shown: () => shown, end };
+}
+
 const occurrences = (text: string, part: string): number => text.split(part).length - 1;
 
 test.serial("each neighbour checks a forged command itself, and refuses it", async (t) => {
   const cluster = await newCluster(t);
-  startShared(cluster, all);
+  const { pid } = startShared(cluster, all).child;
   await cluster.leader();
+  if (process.platform === "linux") {
+    const names = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/comm`, "utf8"));
+    t.deepEqual(
+      names.filter((name) => name.includes("/actors")),
+      ["node0+/actors\n"],
+    );
+  }
   const raw = await openRawClient(cluster, 0);
   await raw.close();
   const { clusterId } = accepted(readGenesisFile(cluster.layout.genesis));
@@ -147,30 +188,54 @@ test.serial("a node that cannot start ends its process, and is named", async (t)
 test.serial("a node with a wrong configuration is left out, and its neighbours run", async (t) => {
   const cluster = await newCluster(t);
   rmSync(join(cluster.layout.dir, "node1/key.pem"));
-  const stop = new AbortController();
-  t.teardown(() => stop.abort());
-  let shown = "";
-  const output = {
-    write: (text: string) => {
-      shown += text;
-      return true;
-    },
-    on: () => output,
-    removeListener: () => output,
-  } as never;
-  const { nodes } = cluster.layout;
-  const ending = up({
-    nodes,
-    processes: 1,
-    env: { ...process.env, JUNO_THREADS_LAYOUT: "auto" },
-    stop: stop.signal,
-    stdout: output,
-    stderr: output,
-  });
+  const { shown, end } = launch(t, cluster);
   // The layout is shown once all nodes that are meant to run have started.
   const lines = [/3 of 4 nodes answer, leader/, /Layout single/, /"node":"node1","msg":"this node is down.*key\.pem/];
-  await eventually("a leader", async () => lines.every((line) => line.test(shown)) || undefined);
-  stop.abort();
-  t.is((await ending).exitCode, 2);
-  t.regex(shown, /juno +\| the process of node0 to node3: node1: .*key\.pem/);
+  await eventually("a leader", async () => lines.every((line) => line.test(shown())) || undefined);
+  t.is((await end()).exitCode, 2);
+  t.regex(shown(), /juno +\| the process of node0 to node3: node1: .*key\.pem/);
+});
+
+/** The environment in which node1's sender runs `fault` after the source text `find`. */
+async function withFaultySender(name: string, find: string, fault: string): Promise<Record<string, string>> {
+  const replace = `${find} if (self === 1) { ${fault} }`;
+  return importing(
+    await writeMutatedActors([{ name, breaks: "a sender", file: "cluster/threads/sender-host.ts", find, replace }]),
+  );
+}
+
+test.serial("an actor's error ends the process of its neighbours too, and up restarts it", async (t) => {
+  const cluster = await newCluster(t);
+  const FAULT_FILE = join(cluster.layout.dir, "fault");
+  const throwsOnce = `const fs = process.getBuiltinModule("node:fs");
+    if (fs.existsSync(process.env.FAULT_FILE)) { fs.rmSync(process.env.FAULT_FILE); throw new Error("planted"); }`;
+  const faulty = await withFaultySender("sender-throws", '(mail: Mailbox["sender"]) => {', throwsOnce);
+  const { shown, end } = launch(t, cluster, { ...faulty, FAULT_FILE });
+  await using client = await cluster.client();
+  await client.send("CreateAccount a");
+  await Promise.all(all.map((node) => eventually("a status", () => cluster.status(node))));
+  writeFileSync(FAULT_FILE, "");
+  await Promise.all([
+    client.send("AdjustAccount a 1%1"),
+    eventually("the crash", async () => shown().includes("node0 to node3 crashed (exit code 1)") || undefined),
+  ]);
+  t.regex(shown(), /one of the 4 nodes of this process has failed: .*planted/);
+  await client.send("AdjustAccount a 1%1");
+  t.deepEqual(
+    (await end()).nodes.map(({ restarts }) => restarts),
+    [1, 1, 1, 1],
+  );
+});
+
+test.serial("a node that cannot stop for its restart ends the process, so that it never runs twice", async (t) => {
+  const cluster = await newCluster(t);
+  const faulty = await withFaultySender("sender-stays", "stop: async () => {", "await new Promise(() => {});");
+  const { shown } = launch(t, cluster, faulty);
+  await Promise.all(
+    all.map((node) => eventually("a leader", async () => (await cluster.status(node))?.leader ?? undefined)),
+  );
+  const { code, stderr } = await runJunoHere(["keys", "rotate", "node1", "--dir", cluster.layout.dir]);
+  t.is(code, 0, stderr);
+  await eventually("the crash", async () => shown().includes("node0 to node3 crashed (exit code 1)") || undefined);
+  t.regex(shown(), /a node that had to start again did not stop in time/);
 });

@@ -1,7 +1,10 @@
 /** How nodes are grouped, what is suggested, and what is refused before anything starts. */
+
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { setUpNode } from "../../cluster/node/node-setup.ts";
 import { flawOfCapacity, memoryWarning } from "../../cluster/ops/launch/capacity.ts";
 import {
   processCount,
@@ -10,9 +13,21 @@ import {
   timeoutScaleIn,
 } from "../../cluster/ops/launch/process-groups.ts";
 import { nodeOfLine } from "../../cluster/text-log.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { heartbeatScale } from "../../config/shared-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+
+function writeApplication(path: string): string {
+  const application = join(path, "empty.mjs");
+  writeFileSync(
+    application,
+    "export const create = () => ({ apply() {}, query() {}, snapshot: () => new Uint8Array() });\n",
+  );
+  return application;
+}
 
 test("any number of nodes fills any number of processes evenly, in their order", (t) => {
   for (let count = 1; count <= 64; count++) {
@@ -33,6 +48,33 @@ test("timeouts follow the processes, if there are fewer than processors", (t) =>
 
 test("heartbeats are rarer only in a process of many nodes, and keep their distance from the election timeout", (t) => {
   t.deepEqual([heartbeatScale(1, 16), heartbeatScale(4, 16), heartbeatScale(32, 16), heartbeatScale(32)], [1, 1, 8, 1]);
+});
+
+test("a node's setup has the heartbeat of its process", async (t) => {
+  const { layout, dispose } = await makeCluster(1);
+  t.teardown(dispose);
+  const config = accepted(
+    readNodeConfig(layout.nodes[0].config, { JUNO_CONSENSUS_TIMEOUT_SCALE: "16", JUNO_THREADS_LAYOUT: "single" }, {}),
+  );
+  const factorAmong = (nodes: number): number =>
+    accepted(setUpNode(config, nodes)).heartbeatMs / config.consensus.heartbeatMs;
+  t.deepEqual([factorAmong(1), factorAmong(32)], [1, 8]);
+});
+
+test("start refuses an application for two nodes", async (t) => {
+  const { path, remove } = temporaryFolder();
+  t.teardown(remove);
+  const dir = join(path, "cluster");
+  t.like(await runJunoHere(["init", "--dir", dir, "--base-port", "0", "--application", writeApplication(path)]), {
+    code: 0,
+  });
+  const configs = [0, 1].flatMap((node) => ["--config", join(dir, `node${node}/config.toml`)]);
+  const { status, stderr } = spawnSync(process.execPath, [junoEntry, "start", ...configs], {
+    encoding: "utf8",
+    timeout: 60_000,
+  });
+  t.is(status, 2, stderr);
+  t.regex(stderr, /node0 needs a process of its own: an application/);
 });
 
 test("the flag is suggested where nodes crowd the processors or lack memory", (t) => {
@@ -64,11 +106,7 @@ test("up refuses another layout and an application, and leaves no cluster behind
   t.teardown(remove);
   const dir = join(path, "cluster");
   const up = (...flags: string[]) => runJunoHere(["up", "--dir", dir, "--base-port", "0", "--processes", ...flags]);
-  const application = join(path, "empty.mjs");
-  writeFileSync(
-    application,
-    "export const create = () => ({ apply() {}, query() {}, snapshot: () => new Uint8Array() });\n",
-  );
+  const application = writeApplication(path);
   for (const [flags, reason] of [
     [["auto", "--layout", "spread"], /layout spread.*; leave out --processes, or use --layout single\n$/],
     [["2", "--application", application], /state at the top level.*; leave out --processes\n$/],
