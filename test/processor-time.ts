@@ -21,11 +21,17 @@ export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 }
 
-/** Asserts that `run` takes less than `msMax` of processor time. The bound grows by as much as this machine is slower right now. */
-export function takesLessThan(t: ExecutionContext, msMax: number, run: () => void): void {
-  const ms = processorMs(run);
+/**
+ * Asserts that `run` takes less than `msMax` of processor time, as the median of `count` runs. The bound grows by as much as this machine
+ * is slower right now.
+ */
+export function takesLessThan(t: ExecutionContext, msMax: number, run: () => void, count = 1, what = "it"): void {
+  const ms = medianOf(count, () => processorMs(run));
   const slowness = ms < msMax ? 1 : Math.max(1, processorMs(yardstick) / yardstickMs);
-  t.true(ms < msMax * slowness, `${ms} ms on a machine that is ${slowness.toFixed(1)} times slower than the reference`);
+  t.true(
+    ms < msMax * slowness,
+    `${what} took ${ms} ms on a machine that is ${slowness.toFixed(1)} times slower than the reference`,
+  );
 }
 
 function yardstick(): void {

@@ -17,8 +17,8 @@ const firstUseMs = 60;
 const loadFactor = 2;
 /** A command is repeated until the bounds add up to this, which is long enough to measure. */
 const batchMs = 10;
-/** A batch is tried again if it was too slow, since the platform may have optimised code or collected garbage meanwhile. */
-const triesMax = 8;
+/** The median counts, since the platform may optimise code or collect garbage during a batch. */
+const batchCount = 5;
 
 const boundMs = (entry: Entry): number =>
   entry.kind === "command" ? (slowestFactor * expectedWork(entry.payload, 0, entry.payload.length)) / 1000 : 0;
@@ -39,9 +39,7 @@ function timeRepeats(t: ExecutionContext, host: Host, entry: Entry, what: string
   const batch = (): void => {
     for (let i = 0; i < count; i++) apply(host, entry);
   };
-  for (let tries = 1; tries < triesMax; tries++) if (processorMs(batch) < msMax) return;
-  t.log(`slow: ${what} ${apply(host, entry).text.slice(0, 80)}`);
-  takesLessThan(t, msMax, batch);
+  takesLessThan(t, msMax, batch, batchCount, `${count} repeats ${what}`);
 }
 
 test.serial("generated calls on values of shared parts stay within their prices", (t) => {

@@ -5,14 +5,14 @@ import { createRandom } from "../../../bench/harness/random.ts";
 import { startMoneyMachine } from "../../../bench/parts/bench-machine.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { processorMs } from "../../processor-time.ts";
+import { medianOf, processorMs } from "../../processor-time.ts";
 import { apply, ask, startHost } from "./host.ts";
 import { storedRows } from "./stored-rows.ts";
 
 /** Nested parts take longer than flat ones, and so does building the keys for `entries` (SECURITY.md). */
 const factorMaxOf = (isFlat: boolean, use: string): number => (isFlat && use !== "list" ? 20 : 60);
-/** A measurement is repeated if it was too slow, since the platform may have optimised code or collected garbage meanwhile. */
-const triesMax = 20;
+/** The median counts, since the platform may optimise code or collect garbage during a measurement. */
+const measurementCount = 9;
 
 const money = await startMoneyMachine(100, new AbortController().signal);
 const random = createRandom(1);
@@ -51,8 +51,7 @@ for (const { description, isFlat, setUp, calls } of storedRows()) {
       };
       const measure = (): number => processorMs(run) / (4 * packed.machine.lastGas()) / transferMsPerGas();
       const factorMax = factorMaxOf(isFlat, name);
-      let factor = measure();
-      for (let tries = 1; tries < triesMax && factor > factorMax; tries++) factor = measure();
+      const factor = medianOf(measurementCount, measure);
       t.log(`${name}: ${factor.toFixed(1)} times, for ${packed.machine.lastGas()} gas`);
       if (factor > worst.factor) worst = { factor, what: `${name} of ${description}` };
       t.true(factor <= factorMax, name);
