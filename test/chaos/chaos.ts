@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import { startConnectionStorm, startSignatureFlood } from "./floods.ts";
 import { flawsOfHttpFlood, floodHttp } from "./http-flood.ts";
 import type { Judgement } from "./judge.ts";
+import { type Figures, judgeSpeed } from "./judge-speed.ts";
 import { runKillCycles } from "./kill-cycles.ts";
 import { flawsOfFlood, measureFlood } from "./measure-flood.ts";
 import { killAtSwitches, walkMembers } from "./member-runs.ts";
@@ -22,6 +23,7 @@ const { values } = parseArgs({
     cycles: { type: "string", default: "0" },
     floods: { type: "string", default: "0" },
     readers: { type: "string", default: "0" },
+    runs: { type: "string" },
     named: { type: "string" },
     members: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
@@ -123,10 +125,12 @@ async function memberChanges(): Promise<void> {
 }
 
 async function floods(floodMs: number): Promise<void> {
-  for (const [name, start] of [
-    ["signature flood", startSignatureFlood],
-    ["connection storm", startConnectionStorm],
-  ] as const) {
+  const kinds = [
+    { name: "signature flood", start: startSignatureFlood, runs: [] as Figures[] },
+    { name: "connection storm", start: startConnectionStorm, runs: [] as Figures[] },
+  ];
+  const turns = Array.from({ length: wholeNumber("runs", values.runs ?? "1") }, () => kinds).flat();
+  for (const { name, start, runs } of turns) {
     const report = await measureFlood({ start, calmMs: floodMs, floodMs, seed });
     const { rssMb, calmPerSecond, floodPerSecond } = report;
     say(
@@ -136,7 +140,12 @@ async function floods(floodMs: number): Promise<void> {
     );
     for (const flaw of [...report.flaws, ...flawsOfFlood(report)]) say(`  ${flaw}`);
     if (report.flaws.length + flawsOfFlood(report).length > 0) process.exit(1);
+    runs.push({
+      "attacks a second": report.attacksPerSecond,
+      "share of the calm rate in a flood by strangers": floodPerSecond / calmPerSecond,
+    });
   }
+  if (values.runs !== undefined) for (const { name, runs } of kinds) if (!judgeSpeed(name, runs)) process.exitCode = 1;
 }
 
 async function readers(floodMs: number): Promise<void> {

@@ -24,7 +24,6 @@ test("forged signatures and a storm of connections: honest clients are served, a
   t.timeout(240_000);
   const report = await measureFlood({ start: startBoth, calmMs: 1_000, floodMs: 3_000, seed: 1 });
   t.deepEqual([...report.flaws, ...flawsOfFlood(report)], []);
-  t.true(report.attacksPerSecond > 50, summaryOf(report));
   t.log(summaryOf(report));
 });
 
@@ -40,7 +39,6 @@ test("a flood beyond its limits fails", (t) => {
     terms: 0,
   };
   t.deepEqual(flawsOfFlood(good), []);
-  t.regex(flawsOfFlood({ ...good, floodPerSecond: 4 })[0] ?? "", /not served/);
   t.regex(flawsOfFlood({ ...good, rssMb: { ...rssMb, max: 501 } })[0] ?? "", /500 MB/);
   t.regex(flawsOfFlood({ ...good, rssMb: { ...rssMb, slopePerMinute: 122 } })[0] ?? "", /grew by 61 MB/);
   t.is(slopeOf([0, 1, 2, 3].map((i) => ({ atMs: i * 100, mb: 5 + i * 2 }))), 0.02);

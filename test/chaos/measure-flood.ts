@@ -3,6 +3,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../../client/client.ts";
+import { eventually } from "../e2e/cluster-processes.ts";
 import { type ChaosCluster, makeChaosCluster } from "./chaos-cluster.ts";
 import type { Flood } from "./floods.ts";
 import { judge } from "./judge.ts";
@@ -37,14 +38,13 @@ const mb = 1024 * 1024;
 const rssMbMax = 500;
 /** In the second half of the flood, when the tide has come in; a leak of 1 KB a message exceeds it in a minute. */
 const growthMbMax = 60;
-/** Of the honest rate without the flood: strangers may cost processor time, which all share here, but not the service. */
-const rateLeftMin = 0.05;
+/** A flood goes on until it has come this far, however slow the machine is. */
+const countsMin = { attacks: 150, answers: 100 };
 
 /** Limits that every flood has to respect. */
-export function flawsOfFlood({ calmPerSecond, floodPerSecond, rssMb, floodMs }: FloodReport): string[] {
+export function flawsOfFlood({ rssMb, floodMs }: FloodReport): string[] {
   const growth = (rssMb.slopePerMinute * floodMs) / 2 / 60_000;
   return [
-    ...(floodPerSecond < rateLeftMin * calmPerSecond ? ["honest clients are not served under the flood"] : []),
     ...(rssMb.max > rssMbMax ? [`the node takes more than ${rssMbMax} MB`] : []),
     ...(growth > growthMbMax ? [`the node's memory grew by ${growth.toFixed(0)} MB`] : []),
   ];
@@ -60,7 +60,7 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
     const work = { random: seeded(seed, "load"), processes: 4, groups: 4, patienceMs: 60_000, restMs: 10 };
     const load = startLoad({ clients, ...work });
     while (load.acknowledged() < 200) await sleep(20);
-    const calmPerSecond = await rateOf(load, calmMs);
+    const calmPerSecond = await rateOf(load, calmMs, (answers) => answers > 0);
     const before = await rssOf(chaos, hit);
     const flood = start(chaos, hit);
     const samples: { readonly atMs: number; readonly mb: number }[] = [];
@@ -72,11 +72,12 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
         await sleep(250);
       }
     })();
-    const floodPerSecond = await rateOf(load, floodMs, rateLeftMin * calmPerSecond);
-    ended = true;
-    await sampling;
+    const isEnough = (answers: number): boolean => answers >= countsMin.answers && flood.count() > countsMin.attacks;
+    const floodPerSecond = await rateOf(load, floodMs, isEnough).finally(() => {
+      ended = true;
+      return sampling.finally(flood.end);
+    });
     const attacksPerSecond = (flood.count() * 1000) / (performance.now() - began);
-    await flood.end();
     const after = await rssOf(chaos, hit);
     const history = await load.end();
     await agreement(chaos, 60_000);
@@ -102,16 +103,12 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
   }
 }
 
-/** A rate below `expected` is measured for up to 30 s: one stall of a loaded machine must not decide a short measurement. */
-async function rateOf(load: Load, ms: number, expected = 0): Promise<number> {
+/** Measures for `ms`, and then until `isEnough` holds for the number of answers. Throws if that takes a further minute. */
+async function rateOf(load: Load, ms: number, isEnough: (answers: number) => boolean): Promise<number> {
   const [count, began] = [load.acknowledged(), performance.now()];
   await sleep(ms);
-  for (;;) {
-    const tookMs = performance.now() - began;
-    const rate = ((load.acknowledged() - count) * 1000) / tookMs;
-    if (rate >= expected || tookMs > 30_000) return rate;
-    await sleep(250);
-  }
+  await eventually("enough honest answers and attacks", async () => isEnough(load.acknowledged() - count) || undefined);
+  return ((load.acknowledged() - count) * 1000) / (performance.now() - began);
 }
 
 async function rssOf(chaos: ChaosCluster, node: number): Promise<{ readonly mb: number; readonly term: number }> {

@@ -1,5 +1,4 @@
 /** Ratios of clusters whose leader ends, or whose links are narrow. */
-import { nodeDefaults } from "../../../config/node-config.ts";
 import type { FaultKind } from "../../faults/fault.ts";
 import { faultKinds } from "../../faults/fault-kinds.ts";
 import { killLeader } from "../../faults/process-faults.ts";
@@ -11,6 +10,9 @@ import { inTurn, type RatioGroup } from "./group.ts";
 
 /** Each run starts two clusters. */
 const leaderRunsMax = 3;
+/** Far longer than an election on a slow machine, so that only waiting for this timeout breaks the bound. */
+const shortestMs = 10_000;
+const longTimeout = `consensus.electionTimeoutMs=[${shortestMs},${shortestMs + 1000}]`;
 
 export const leaderRatios: RatioGroup = {
   names: [
@@ -18,11 +20,10 @@ export const leaderRatios: RatioGroup = {
     "longest wait when the leader is killed / election timeout",
   ],
   measure: async (session, { runs }) => {
-    const [shortestMs] = nodeDefaults(0, "node0").consensus.electionTimeoutMs;
     const msOf = (by: "SIGTERM" | "SIGKILL") => async () => {
       const kind: FaultKind = { ...faultKinds.kill, begin: (scene) => killLeader(scene, by) };
       const plan = { nodes: 4, rate: 200, kind, secondsBefore: 1, secondsAfter: 1 };
-      const { loop, faultMs } = await loadWithFault(plan, session);
+      const { loop, faultMs } = await loadWithFault(plan, { ...session, set: [longTimeout, ...session.set] });
       const recovery = recoveryOf(loop.answers, faultMs);
       if (recovery === undefined) throw new Error(`no command was due after ${by} to the leader`);
       return recovery.longestMs;
