@@ -18,7 +18,10 @@ export function isStarted(status: NodeStatus | undefined): boolean {
   return status !== undefined && status.starting === undefined;
 }
 
-/** Asks every running node once in each round; a round begins when the last one is over. */
+/** The rounds of a large cluster are seconds apart, which is too long to show a crashed node as healthy. */
+const crashCheckMs = 250;
+
+/** Asks every running node once in each round. The next round begins after `everyMs`, or sooner if a process ends. */
 export function poll(
   watched: readonly Watched[],
   everyMs: number,
@@ -29,9 +32,12 @@ export function poll(
   const rounds = (async () => {
     while (!ended) {
       const pause = new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, everyMs);
+        const hasEnded = endCheck(watched);
+        const timer = setTimeout(() => wake(), everyMs);
+        const check = setInterval(() => hasEnded() && wake(), crashCheckMs);
         wake = () => {
           clearTimeout(timer);
+          clearInterval(check);
           resolve();
         };
       });
@@ -47,6 +53,13 @@ export function poll(
       return rounds;
     },
   };
+}
+
+/** The returned function says whether any of the processes that run now has ended. */
+function endCheck(watched: readonly Watched[]): () => boolean {
+  const running = watched.map(({ supervisor }) => supervisor).filter(({ state }) => state().kind === "running");
+  const counts = running.map(({ restarts }) => restarts());
+  return () => running.some(({ state, restarts }, i) => state().kind !== "running" || restarts() !== counts[i]);
 }
 
 async function ask(node: Watched, timeoutMs: number): Promise<void> {

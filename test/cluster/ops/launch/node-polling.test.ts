@@ -107,6 +107,18 @@ test("a node that is down is not asked, though something answers there", async (
   t.deepEqual([asked, one.status], [0, undefined]);
 });
 
+test("a round is reported at once, and the end of a process begins the next one", async (t) => {
+  const one = node(t);
+  await serve(t, one, async () => sampleStatus());
+  const terms: (number | undefined)[] = [];
+  const polling = poll([one], 3_600_000, () => terms.push(one.status?.term));
+  t.teardown(polling.end);
+  await waitUntil("the first round", () => terms.length === 1);
+  one.supervisor.kill();
+  await waitUntil("the second round", () => terms.length === 2);
+  t.deepEqual(terms, [3, undefined]);
+});
+
 test("the end does not wait for the pause between rounds", async (t) => {
   const polling = poll([], 3_600_000, () => undefined);
   await t.notThrowsAsync(polling.end());
