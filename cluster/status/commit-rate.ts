@@ -13,7 +13,11 @@ export type Position = {
   readonly appliedIndex: number;
   readonly lastIndex: number;
   readonly peers: readonly { readonly id: number; readonly connected: boolean }[];
-  readonly catchUp?: { readonly isBehind: boolean; readonly isStarting?: boolean };
+  readonly catchUp?: {
+    readonly isBehind: boolean;
+    readonly isStarting?: boolean;
+    readonly knownIndex?: number | undefined;
+  };
   readonly starting?: object;
   readonly left?: object;
 };
@@ -76,8 +80,10 @@ export function rateOf({ from, to, count }: Span): number {
 }
 
 /** The index of a node that replays its log or catches up rises without any new commit. */
-function isCurrent({ starting, left, catchUp }: Position): boolean {
-  return starting === undefined && left === undefined && catchUp?.isBehind !== true && catchUp?.isStarting !== true;
+export function isCurrent({ starting, left, catchUp, commitIndex }: Position): boolean {
+  // In a flood, all nodes may be behind only in applying their entries.
+  const isFetching = catchUp?.isBehind === true && commitIndex < (catchUp.knownIndex ?? Number.POSITIVE_INFINITY);
+  return starting === undefined && left === undefined && catchUp?.isStarting !== true && !isFetching;
 }
 
 function canCommit({ leader, peers }: Position): boolean {

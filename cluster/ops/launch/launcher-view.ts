@@ -1,7 +1,7 @@
 /** The launcher's output: a live table below the logs on a terminal, plain lines elsewhere. */
 
 import type { Environment } from "../../../config/settings/layers.ts";
-import { addPoll, type Commits, currentRate } from "../../status/commit-rate.ts";
+import { addPoll, type Commits, currentRate, isCurrent } from "../../status/commit-rate.ts";
 import type { NodeStatus } from "../../status/node-status.ts";
 import { printable } from "../../status/printable.ts";
 import { missingQuorum } from "../../status/quorum-line.ts";
@@ -60,7 +60,10 @@ function terminalView({ names, env, stdout, pinned = [] }: ViewOptions): View {
     log: (node, line) => screen.log(lines.show(node, line).text),
     watch: (watched, ending) => {
       const time = performance.now() / 1000;
-      commits = watched.map(({ status }, i) => addPoll(commits[i], status === undefined ? [] : [status], time));
+      commits = watched.map(({ status }, i) => {
+        if (status === undefined) return commits[i];
+        return isCurrent(status) ? addPoll(commits[i], [status], time) : undefined;
+      });
       const rows = watched.map((node, i) => rowOf(node, currentRate(commits[i], time)));
       const { roster, numbers } = summarise(watched);
       draw = () => {

@@ -33,6 +33,7 @@ function areaOf(history: History): number {
 
 const oldEntries = 1_000_000;
 const catchUp = { stage: "current", knownIndex: undefined, isBehind: false } as const;
+const slowToApply = { appliedIndex: 0, catchUp: { ...catchUp, isBehind: true, knownIndex: oldEntries } };
 
 /** The ways in which a node fails to report the cluster's index. */
 const troubles: Readonly<Record<string, (index: number) => Answer>> = {
@@ -41,7 +42,7 @@ const troubles: Readonly<Record<string, (index: number) => Answer>> = {
   opening: () => at(0, { pid: 7, starting: { applied: 0, total: 0 } }),
   replaying: (index) => at(index + 500, { pid: 7, starting: { applied: 5, total: index + 500 } }),
   restarted: (index) => at(index - 9000, { pid: 7, catchUp: { ...catchUp, isStarting: true } }),
-  behind: (index) => at(index - 50_000, { catchUp: { ...catchUp, isBehind: true } }),
+  behind: (index) => at(index - 50_000, { catchUp: { ...catchUp, isBehind: true, knownIndex: index } }),
 };
 
 const states = (...more: string[]) =>
@@ -55,7 +56,7 @@ test("the area under the chart is what was committed, through restarts, catch-up
   const poll = fc.record({
     ms: fc.integer({ min: 1000, max: 2900 }),
     count: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, fc.nat(5000)),
-    changes: fc.constantFrom<Partial<NodeStatus>>({}, { leader: null }, { lastIndex: 0 }),
+    changes: fc.constantFrom<Partial<NodeStatus>>({}, { leader: null }, { lastIndex: 0 }, slowToApply),
     nodes: states("well", "well"),
   });
   fc.assert(

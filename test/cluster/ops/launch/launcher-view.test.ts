@@ -99,7 +99,7 @@ test("a node that replays its log adds nothing to the rate, and a busy leader st
   const { shown, stdout } = view({ columns: 80, rows: 24 }, { NO_COLOR: "1" });
   two.busy = { last: sampleStatus({ name: "node1", id: 1, role: "leader" }) };
   const starting = sampleStatus({ starting: { applied: 0, total: 0 }, commitIndex: 0, appliedIndex: 0, uptimeMs: 1 });
-  for (const status of [starting, sampleStatus()]) {
+  for (const status of [sampleStatus({ lastIndex: 0 }), sampleStatus({ lastIndex: 0 }), starting, sampleStatus()]) {
     one.before = one.status;
     one.status = status;
     shown.watch([one, two], false);
