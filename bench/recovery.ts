@@ -1,6 +1,7 @@
 /** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { plural } from "../wire/plural.ts";
 import { type FaultKind, othersMetric } from "./faults/fault.ts";
 import { faultKinds, isAudited } from "./faults/fault-kinds.ts";
 import {
@@ -278,6 +279,6 @@ export function latencyRows(answers: readonly Answer[], faultMs: number, run: nu
 }
 
 function errorOf({ unanswered, refused }: OpenLoop, waitedSeconds: number): string {
-  if (refused > 0) return `${refused} commands were refused`;
-  return `${unanswered.length} commands had no answer ${waitedSeconds} s after the last was sent`;
+  if (refused > 0) return `${plural(refused, "command was", "commands were")} refused`;
+  return `${plural(unanswered.length, "command")} had no answer ${waitedSeconds} s after the last was sent`;
 }
