@@ -11,9 +11,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { writeCard } from "../../cli/members/change/card.ts";
 import type { JunoClient } from "../../client/client.ts";
+import { stuckMs } from "../../cluster/http/limits.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { httpOf, juno, saved } from "./application-cluster.ts";
 import { clusterOf, eventually, type TestCluster } from "./cluster-processes.ts";
@@ -55,7 +57,9 @@ type Sample = { readonly statuses: readonly NodeStatus[]; readonly marks: Readon
 async function probe(t: ExecutionContext, cluster: TestCluster, client: JunoClient): Promise<Sample> {
   const ready = await fetch(`${httpOf(cluster, 0)}/readyz?verbose`);
   t.is(ready.status, 200, await ready.text());
-  const statuses = await Promise.all(nodes.map((node) => eventually("a status", () => cluster.status(node))));
+  const statuses = await Promise.all(
+    cluster.layout.nodes.map(async ({ dir }) => must(await readStatus(join(dir, "data"), stuckMs, "brief"))),
+  );
   // Queries alone would add no entries.
   await Promise.all(client.sendBatch(Array(20).fill("CreateAccount a")));
   const marks: Record<string, number> = { time: await ledgerTime(client) };

@@ -22,12 +22,12 @@ table rows : Nat => Text
 pub fn work (n : Nat) -> Nat = for i in range(n), a = 0 { for j in range(1000), b = a { b + i + j } }
 command fill (from : Nat, text : Text) = for i in range(1000) { put rows[from + i] = text }
 command spin () = work(10000)
-command large (text : Text) = [${Array(30).fill("text").join(", ")}]
+command large (text : Text) = [${Array(10).fill("text").join(", ")}]
 command clock () = now
 `;
 
 /** The key-value store, with some milliseconds of work in each command. */
-const slowStore = example.replace(
+const slowStore = `${example}\nexport const commandMs = 5;`.replace(
   "apply(payload, context) {",
   `$& let sum = 0;
   for (let i = 0; i < 1_000_000; i++) sum = (sum * 31 + i) % 1_000_003;
@@ -60,8 +60,10 @@ export const loads: readonly Load[] = [
   {
     name: "large results",
     checkpointEntries: 500,
-    open: 64,
-    round: (client) => accepted(client.send(call("large", 1_000_000, kilobyte))),
+    open: 16,
+    // Kept results make the state large, so that further checkpoints are over 100,000 entries apart unless gas is used.
+    round: (client) =>
+      Promise.all([spin(client), ...client.sendMany(Array(4).fill(call("large", 1_000_000, kilobyte))).map(accepted)]),
   },
   { name: "queries", checkpointEntries: 100, open: 16, round: (client) => accepted(client.query("load\nwork(20)")) },
   {
