@@ -15,13 +15,9 @@
 
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
-import { modeOfHello } from "../wire/answer-tree.ts";
-import { helloIdOfKeepAlives } from "../wire/keep-alive.ts";
-import { lengthOfHello } from "../wire/short-answers.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Configured } from "./configured.ts";
-import { type Post, tally, unreachable } from "./mailbox.ts";
-import type { Question } from "./reader.ts";
+import { type Post, unreachable } from "./mailbox.ts";
 import {
   accountOf,
   charge,
@@ -35,34 +31,20 @@ import {
   payForTime,
 } from "./receiver/accounts.ts";
 import type { Entrance } from "./receiver/admission.ts";
-import {
-  addConnection,
-  connectionsOf,
-  createClientConnections,
-  forgetConnection,
-  modeOf,
-  setAnswerLength,
-  wantsShort,
-} from "./receiver/client-connections.ts";
-import {
-  createCommandLane,
-  dropCommandsFrom,
-  onIncome,
-  returnRoom,
-  returnRoomOfRefused,
-} from "./receiver/command-lane.ts";
-import { receiveFrame, refuse } from "./receiver/frames.ts";
-import { recordVerdict, type Verified } from "./receiver/lanes.ts";
+import { connectionsOf, createClientConnections, forgetConnection } from "./receiver/client-connections.ts";
+import { createCommandLane, dropCommandsFrom, onIncome, returnRoom } from "./receiver/command-lane.ts";
+import { receiveFrame } from "./receiver/frames.ts";
 import { membersOf } from "./receiver/members.ts";
 import { createKnownVotes, forgetCommitted } from "./receiver/needless-votes.ts";
-import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./receiver/open-queries.ts";
+import { aheadNews, greetingNews, hintsNews, modeNews, reachNews } from "./receiver/news.ts";
+import { createOpenQueries, removeOpen } from "./receiver/open-queries.ts";
 import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
 import { createPeerLane } from "./receiver/peer-lane.ts";
 import { createPeers, leave } from "./receiver/peers.ts";
 import type { Config, Io, State } from "./receiver/receiver-state.ts";
+import { releaseVerified } from "./receiver/release.ts";
 import { startBatches } from "./receiver/start-batches.ts";
-import { createTimeGate, dropHeld, passTimeGate, receiveTime, type TimeNews } from "./receiver/time-gate.ts";
-import { chargeFailures, forged, type Unpacked, unpack } from "./receiver/verification.ts";
+import { createTimeGate, dropHeld, receiveTime, type TimeNews } from "./receiver/time-gate.ts";
 
 export type { Config, Io, State } from "./receiver/receiver-state.ts";
 
@@ -244,60 +226,6 @@ function disownOldKeys(state: State, before: ReadonlyMap<ClientId, Uint8Array>):
   }
 }
 
-/** Tells consensus that others have entered a later configuration. */
-function aheadNews(state: State): readonly Post[] {
-  const { ahead: node } = state;
-  if (node === undefined) return [];
-  state.ahead = undefined;
-  return [{ to: "consensus", mail: { kind: "laterConfiguration", node } }];
-}
-
-/** Tells a standby's consensus which nodes have greeted it on a connection that is still open. */
-function reachNews({ peers, members }: State): readonly Post[] {
-  if (!peers.isReachChanged || members.validators.has(peers.self)) return [];
-  peers.isReachChanged = false;
-  const nodes = [...peers.byConnection.values()].flatMap(({ node, greeted }) => (greeted ? [node] : []));
-  return [{ to: "consensus", mail: { kind: "reachedBy", nodes } }];
-}
-
-/** Tells consensus which peers have connected, and how they vote. */
-function greetingNews({ peers: { greetings } }: State): readonly Post[] {
-  if (greetings.size === 0) return [];
-  const greeted = [...greetings];
-  greetings.clear();
-  return greeted.map(([node, throughLeaderFrom]) => ({
-    to: "consensus",
-    mail: { kind: "greeted", node, throughLeaderFrom },
-  }));
-}
-
-/** Tells the sender which peers want hints. */
-function hintsNews({ peers }: State): readonly Post[] {
-  if (peers.hintsChanged.size === 0) return [];
-  const changed = [...peers.hintsChanged];
-  peers.hintsChanged.clear();
-  return changed.map((node) => ({
-    to: "sender",
-    mail: { kind: "hints", node, wanted: peers.wantHints.has(node) },
-  }));
-}
-
-/** Tells the sender which answers clients want. */
-function modeNews({ clients }: State): readonly Post[] {
-  if (clients.changed.size === 0) return [];
-  const changed = [...clients.changed];
-  clients.changed.clear();
-  return changed.map((client) => ({
-    to: "sender",
-    mail: {
-      kind: "answerMode",
-      client,
-      mode: modeOf(clients, client),
-      ...(wantsShort(clients, client) && { isShort: true }),
-    },
-  }));
-}
-
 function afterVerdict(state: State, posts: readonly Post[]): readonly Post[] {
   // Commands that were checked before consensus has answered would miss this batch, and make the next one small.
   if (state.votes.leader === state.config.self && posts.some(({ mail }) => mail.kind === "commands"))
@@ -305,74 +233,6 @@ function afterVerdict(state: State, posts: readonly Post[]): readonly Post[] {
   const more = startBatches(state);
   regulate(state);
   return [...modeNews(state), ...posts, ...more];
-}
-
-/** Records a verdict, and returns the mail of all batches that may be passed on now. */
-function releaseVerified(state: State, number: number, verdict: BatchVerdict): readonly Post[] {
-  return Object.values(state.lanes).flatMap((lane) =>
-    recordVerdict(lane, number, verdict).flatMap((verified) => release(state, verified)),
-  );
-}
-
-function release(state: State, { task, verdict }: Verified): readonly Post[] {
-  const { posts, hellos, questions, rejects } = unpack(task, verdict, state.members);
-  chargeFailures(state.accounts, task, verdict);
-  tally(state.counters, "signatures checked", verdict.valid.length);
-  for (const { client, node, connection } of hellos) {
-    const mode = modeOfHello(node, state.config.self);
-    const length = lengthOfHello(node, state.config.self);
-    if (mode !== undefined) addConnection(state.clients, client, connection, mode);
-    else if (length !== undefined) setAnswerLength(state.clients, client, connection, length);
-    else if (node === helloIdOfKeepAlives(state.config.self)) state.io.keepAlive?.(connection);
-    // A hello to another node is a replay, by someone who wants this client's answers.
-    else tally(state.rejects, "hello to another node");
-  }
-  posts.push(...passQuestions(state, questions));
-  for (const { reason, connection, count } of rejects) {
-    if (reason === forged) refuse(state, connection, reason, count);
-    else tally(state.rejects, reason, count);
-  }
-  if (task.packed[0]?.admitted.lane === "commands") returnRoomOfRefused(state.lanes.commands, task, verdict);
-  return posts.flatMap((post) => {
-    const { mail } = post;
-    if (mail.kind === "commands") return passTimeGate(state, mail.entries);
-    return mail.kind !== "query" || mayPass(state, mail.query.client) ? post : [];
-  });
-}
-
-/** Passes requests to the reader. If some of them wait for entries, returns one mail to consensus for all of them. */
-function passQuestions(state: State, questions: Unpacked["questions"]): readonly Post[] {
-  let index = 0;
-  for (const { node, ...question } of questions) {
-    if (node === helloIdOfKeepAlives(state.config.self)) {
-      state.io.keepAlive?.(question.connection);
-      continue;
-    }
-    // Otherwise another node could use up what this client may read here, by replaying its requests.
-    if (node !== state.config.self) {
-      tally(state.rejects, `${question.about} request to another node`);
-      continue;
-    }
-    askReader(state, question);
-    const { lastIndex = Infinity } = state.members.followers.get(question.client) ?? {};
-    if (question.wait > 0 && question.fromIndex <= lastIndex) index = Math.max(index, question.fromIndex);
-  }
-  return index === 0 ? [] : [{ to: "consensus", mail: { kind: "awaited", index } }];
-}
-
-/** Former members get nothing that is newer than their removal. */
-function askReader({ members, io }: State, question: Question): void {
-  const { lastIndex } = members.followers.get(question.client) ?? {};
-  if (lastIndex === undefined) io.askReader(question);
-  else if (question.about !== "snapshot") io.askReader({ ...question, lastIndex });
-}
-
-/** Counts a query that goes to the applier; false if there is no room, and it is dropped. */
-function mayPass(state: State, client: ClientId): boolean {
-  const room = hasRoomFor(state.queries, client);
-  if (room) addOpen(state.queries, client);
-  else tally(state.counters, "queries dropped");
-  return room;
 }
 
 /** Summary shown by `juno status`. */
