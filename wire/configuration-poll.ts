@@ -124,7 +124,9 @@ export function askNext(poller: ConfigurationPoller, now: number, isUrgent = fal
     now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? restMs : againMs) &&
     now - (closedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? againMs : closedMs);
   const [node] = [...connected].filter(isOpen).sort((a, b) => (askedAt.get(a) ?? 0) - (askedAt.get(b) ?? 0));
-  if (node !== undefined) askNode(poller, node, now);
+  if (node === undefined) return;
+  askNode(poller, node, now);
+  poller.restsUntil = now + pauseOf(poller);
 }
 
 export function askNode(
@@ -159,6 +161,7 @@ export function receiveConfiguration(
   adopt(poller, before);
   const { report, flaw, askAgainFrom } = answer;
   const wasAsked = poller.waitingFor === from;
+  const isFirst = poller.askedAt.has(from) && !poller.answered.has(from);
   if (flaw !== undefined) count(poller, flaw);
   if (report === undefined) count(poller, "answer without a member's signature");
   else {
@@ -171,11 +174,19 @@ export function receiveConfiguration(
   else if (poller.confirmed !== changes.newest) {
     poller.restsUntil = now;
     askNext(poller, now);
-  } else if (wasAsked && report !== undefined && poller.calmMs !== undefined) {
-    if (poller.answered.size === poller.connected.size) poller.restsUntil = now + poller.calmMs;
-    else if (hasEnoughAnswers(poller)) poller.restsUntil = now + Math.min(poller.calmMs, othersMs);
+  } else if ((wasAsked || isFirst) && report !== undefined) {
+    // The pause counts from the newest request, so no node can prolong it by answering again.
+    poller.restsUntil = Math.max(...poller.askedAt.values()) + pauseOf(poller);
   }
   return true;
+}
+
+/** The time from one request to the next. It depends on who has answered, not on how soon: slow nodes must not get more requests. */
+function pauseOf(poller: ConfigurationPoller): number {
+  const { calmMs, answered, connected, confirmed, changes } = poller;
+  if (calmMs === undefined || confirmed !== changes.newest) return restMs;
+  if (answered.size === connected.size) return calmMs;
+  return hasEnoughAnswers(poller) ? Math.min(calmMs, othersMs) : restMs;
 }
 
 /**

@@ -10,30 +10,38 @@ import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
+import fc from "../properties.ts";
+import { seededRuns } from "../search-size.ts";
 
-const keys = Array.from({ length: 4 }, generateKeyPair);
-const validators = keys.map(({ publicKey }, id) => ({ id, name: `node${id}`, publicKey }));
-const genesis = { name: "test", validators, clients: [], admins: [] };
-const cluster = clusterIdOf(sha256, genesis);
-const answers = keys.map(({ secretSeed }, node) => {
-  const [fromIndex, configurationIndex, commitIndex] = [0 as LogIndex, 0 as LogIndex, 0 as LogIndex];
-  const value = {
-    node: node as NodeId,
-    fromIndex,
-    configurationIndex,
-    commitIndex,
-    proofs: [],
-    version: "0.3.0",
-    rules: 1,
-  };
-  const signed = encodeSigned(cluster, node, { $case: "configurationResponse", value });
-  return seal(sha256, "configurationResponse", signed, (input) => opensslEngine.sign(input, secretSeed));
-});
+const allKeys = Array.from({ length: 64 }, generateKeyPair);
+
+function clusterOf(nodes: number) {
+  const keys = allKeys.slice(0, nodes);
+  const validators = keys.map(({ publicKey }, id) => ({ id, name: `node${id}`, publicKey }));
+  const genesis = { name: "test", validators, clients: [], admins: [] };
+  const cluster = clusterIdOf(sha256, genesis);
+  const answers = keys.map(({ secretSeed }, node) => {
+    const [fromIndex, configurationIndex, commitIndex] = [0 as LogIndex, 0 as LogIndex, 0 as LogIndex];
+    const value = {
+      node: node as NodeId,
+      fromIndex,
+      configurationIndex,
+      commitIndex,
+      proofs: [],
+      version: "0.3.0",
+      rules: 1,
+    };
+    const signed = encodeSigned(cluster, node, { $case: "configurationResponse", value });
+    return seal(sha256, "configurationResponse", signed, (input) => opensslEngine.sign(input, secretSeed));
+  });
+  return { genesis, cluster, answers };
+}
 
 type Polling = { readonly follower: ReturnType<typeof createPoller>; readonly answer: (node: number) => void };
 
 /** The seconds of the first 40 in which the connected ones of four validators are asked; they answer at once. */
 function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void, connected = [0, 1]): number[] {
+  const { genesis, cluster, answers } = clusterOf(4);
   const asked: number[] = [];
   const open: number[] = [];
   let now = 0;
@@ -78,4 +86,38 @@ test("f+1 answers suffice, and another node is asked when one of those connectio
     [0, 1, 16, 31],
   );
   t.deepEqual(secondsOfRequests(loseFirst, [0, 1, 2, 3]), [0, 1, 5, 20, 35]);
+});
+
+/** The times of a client's requests in ten minutes. Nodes take the delays of their answers in turn. */
+function requestTimes({ genesis, cluster, answers }: ReturnType<typeof clusterOf>, delaysMs: number[]): number[] {
+  const asked: number[] = [];
+  const open = new Set<{ node: NodeId; at: number }>();
+  let now = 0;
+  const ask = (node: NodeId) => {
+    asked.push(now);
+    open.add({ node, at: now + delaysMs[node % delaysMs.length] });
+  };
+  const poller = createPoller(
+    { hash: sha256, checks: checksFor(cluster), ask, calmMs: 600_000 },
+    inForceAtFirst(genesis, cluster),
+  );
+  for (const node of answers.keys()) addNode(poller, node as NodeId, now);
+  for (; now < 600_000; now += 250) {
+    askNext(poller, now);
+    for (const request of open)
+      if (request.at <= now && open.delete(request))
+        receiveConfiguration(poller, request.node, answers[request.node], now);
+  }
+  return asked;
+}
+
+test("slow answers cause further requests only until the first of them arrive", (t) => {
+  const delays = fc.array(fc.integer({ min: 0, max: 15_000 }), { minLength: 1, maxLength: 4 });
+  const property = fc.property(fc.integer({ min: 1, max: 64 }), delays, (nodes, delaysMs) => {
+    const cluster = clusterOf(nodes);
+    const slow = requestTimes(cluster, delaysMs);
+    const further = slow.length - requestTimes(cluster, [0]).length;
+    return further <= Math.ceil(Math.max(...delaysMs) / 1000) && slow.filter((at) => at >= 60_000).length <= 9;
+  });
+  t.notThrows(() => fc.assert(property, { ...seededRuns(15), examples: [[16, [1500]]] }));
 });
