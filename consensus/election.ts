@@ -45,6 +45,9 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   state.timeoutCertificate = certificate;
   state.enteredTick = state.tick;
   state.heldVotes.clear();
+  // These TOs count no more, and every tick would walk through them.
+  for (const said of [state.timeouts, state.answers])
+    for (const [node, timeout] of said) if (timeout.term <= term) said.delete(node);
   state.pendingReplication = undefined;
   restartTimer(state);
   const text = `entered term ${term}${isPlanned ? " by a planned hand-over" : ""}${led ? ", no longer leading" : ""}`;
