@@ -99,6 +99,9 @@ say "Act 1. Two accounts, and a transfer between them"
 act "CreateAccount Acct1" "CreateAccount Acct2" "AdjustAccount Acct1 100000%1" "ObserveAccounts" \
   "transfer(Acct1->Acct2, 1%1)" "ObserveAccounts"
 
+printf '\nWarming the nodes up for ten seconds at most, with transfers that cancel out\n'
+node scripts/warm-up-demo.ts "$dir"
+
 say "Act 2. Client batching: many commands in one message, each signed on its own"
 act "${sizes[@]/#/batch test:}"
 

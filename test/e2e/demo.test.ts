@@ -23,6 +23,7 @@ test("the demo's three acts print the documented texts and leave nothing behind"
   ];
   for (const line of shown) t.true(stdout.includes(line), line);
   t.is(stdout.match(/^Completed in [0-9.e-]+sec \(\d+ per sec\)$/gm)?.length, 4);
+  t.regex(stdout, /Act 1\..*\nWarming the nodes up[^\n]*\n\nAct 2\./s);
   t.regex(stdout, /node3 +(leader|follower)/);
   const last = stdout.split("Every node has the same log")[1]?.match(/^node\d .*/gm) ?? [];
   const hashes = last.map((row) => row.split(/ +/)[7]);
