@@ -6,13 +6,22 @@ import { readTextFile } from "./files/text-file.ts";
 import { juno } from "./juno-command.ts";
 import { verifierThreads } from "./processors.ts";
 import type { Environment, Overrides } from "./settings/layers.ts";
-import { type NodeConfigFile, nodeKeys } from "./settings/node-keys.ts";
+import { type NodeConfigFile, nodeKeys, usualBatchDelayMs } from "./settings/node-keys.ts";
 import { type Contradiction, type Origins, readSettings } from "./settings/read-settings.ts";
 import { renderSettings } from "./settings/render-settings.ts";
 import { contradictoryTargets, flawOfTls } from "./settings/url-setting.ts";
 
 /** A checked configuration: paths are absolute, `verifier.threads` is at least 1, and `peers` are the other validators. */
-export type NodeConfig = Omit<NodeConfigFile, "peer"> & { readonly peers: NodeConfigFile["peer"] };
+export type NodeConfig = Omit<NodeConfigFile, "peer"> & {
+  readonly peers: NodeConfigFile["peer"];
+  /** `isBatchDelayDefault` is set if no file, variable or flag gave `batchDelayMs`. */
+  readonly consensus: { readonly isBatchDelayDefault?: true };
+};
+
+/** True if the node may choose its batch delay. A program may have changed the value after it was read. */
+export function isBatchDelayOpen({ batchDelayMs, isBatchDelayDefault }: NodeConfig["consensus"]): boolean {
+  return isBatchDelayDefault === true && batchDelayMs === usualBatchDelayMs;
+}
 
 /** Reads and checks a node's configuration; the reason has one line for each mistake, with the key and how to correct it. */
 export function readNodeConfig(file: string, env: Environment, overrides: Overrides): Checked<NodeConfig> {
@@ -21,7 +30,9 @@ export function readNodeConfig(file: string, env: Environment, overrides: Overri
   const { peer, verifier, ...rest } = read.value.settings;
   const threads = verifier.threads === 0 ? verifierThreads(1) : verifier.threads;
   const peers = peer.filter(({ id }) => id !== rest.node.id);
-  return { ok: true, value: { ...rest, verifier: { ...verifier, threads }, peers } };
+  const isBatchDelayDefault = read.value.origins.get("consensus.batchDelayMs") === "default";
+  const consensus = { ...rest.consensus, ...(isBatchDelayDefault && { isBatchDelayDefault }) };
+  return { ok: true, value: { ...rest, consensus, verifier: { ...verifier, threads }, peers } };
 }
 
 /** The configuration of a node whose file has only its id and name; paths are relative to the file, and there are no peers. */
@@ -34,7 +45,8 @@ export function nodeDefaults(id: number, name: string): NodeConfig {
   });
   // Every required key of a table but these two has a fallback of its type.
   const config = Object.fromEntries(tables) as Omit<NodeConfig, "peers">;
-  return { ...config, node: { ...config.node, id, name }, peers: [] };
+  const consensus = { ...config.consensus, isBatchDelayDefault: true } as const;
+  return { ...config, node: { ...config.node, id, name }, consensus, peers: [] };
 }
 
 /** The effective settings as a TOML file in which each key has the source of its value as a comment. */
@@ -49,7 +61,10 @@ export function explainNodeConfig(file: string, env: Environment, overrides: Ove
 
 /** The configuration as a TOML file with a comment for each key; paths may be relative to the file. */
 export function renderNodeConfig({ peers, ...rest }: NodeConfig): string {
-  return renderSettings<NodeConfigFile>(title(rest.node.name), nodeKeys, { ...rest, peer: peers });
+  // In the file, the default would count as the user's own value.
+  const { batchDelayMs: _, ...others } = rest.consensus;
+  const consensus = isBatchDelayOpen(rest.consensus) ? others : rest.consensus;
+  return renderSettings(title(rest.node.name), nodeKeys, { ...rest, consensus, peer: peers });
 }
 
 function title(name: string): string {

@@ -13,7 +13,7 @@ import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { layoutFor, placeOf } from "./choose-layout.ts";
-import { chooseVoting } from "./choose-voting.ts";
+import { chooseBatchDelayMs, chooseVoting } from "./choose-rounds.ts";
 import { flawOfSharing } from "./flaw-of-sharing.ts";
 
 /** Reads everything that a node needs, and creates its data folder; the reason is one line. `processNodes` share its process. */
@@ -70,6 +70,7 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
       ...consensus,
       heartbeatMs: consensus.heartbeatMs * heartbeatScale(processNodes, consensus.timeoutScale),
       throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, place),
+      batchDelayMs: chooseBatchDelayMs(consensus, place),
       reportEveryMs: sharedReportMs(Math.min(sharing?.timeoutScale ?? 1, consensus.timeoutScale ?? 1)),
       keepEntries: log.keepEntries,
       archiveFolder: log.archiveFolder,

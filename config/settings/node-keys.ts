@@ -89,6 +89,9 @@ function flawOfHttp(url: string): string | undefined {
 const hour = 3_600_000;
 const batchBytesLimit = frameBytesMax - commandBytesMax - controlBytesMax - 1;
 
+/** A shorter delay makes small batches on one site, and a longer one adds latency between regions: docs/internals/batching.md, The defaults. */
+export const usualBatchDelayMs = 20;
+
 export const nodeKeys: SectionsOf<NodeConfigFile> = {
   node: {
     kind: "table",
@@ -195,19 +198,18 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         expects: '"auto" or "always" or "never"',
         isOptional: true,
       },
-      // Guess: enough to hide a round trip between continents behind batches; the benchmark would settle it.
+      // Fewer make commands wait for a round between regions, and more gain little: docs/internals/batching.md, The defaults.
       windowBatches: wholeNumber("Batches a leader sends before the first is answered.", {
         min: 1,
         max: 256,
         fallback: 4,
       }),
-      // Guess: long against the work of a batch on one machine, short against a round trip between continents.
       batchDelayMs: wholeNumber(
-        "How long a command waits for others to share its batch: once for each batch in flight.",
+        "How long a command waits for others to share its batch: once for each batch in flight. Unless it is set, nodes that share processors wait longer.",
         {
           min: 0,
           max: hour,
-          fallback: 20,
+          fallback: usualBatchDelayMs,
         },
       ),
       batchCommandsMax: wholeNumber("Commands in one batch.", {

@@ -11,7 +11,7 @@ import type { AnySection, AnySections, SectionsOf } from "./setting.ts";
 export function renderSettings<T extends object>(
   title: string,
   sections: SectionsOf<T>,
-  settings: T,
+  settings: NoInfer<{ readonly [Name in keyof T]: Partial<T[Name]> }>,
   origins?: Origins,
 ): string {
   const known: AnySections = sections;
@@ -41,7 +41,11 @@ function renderKeys(name: string, section: AnySection, table: Table, origins: Or
   return Object.entries(section.settings)
     .map(([key, setting]) => {
       const isGiven = table[key] !== undefined;
-      const line = keyLine(key, isGiven ? table[key] : setting.sample, originOf(name, key, origins));
+      const line = keyLine(
+        key,
+        isGiven ? table[key] : (setting.fallback ?? setting.sample),
+        originOf(name, key, origins),
+      );
       return comment(setting.about) + (isGiven ? line : commentedOut(line));
     })
     .join("");

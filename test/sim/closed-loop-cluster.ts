@@ -6,7 +6,7 @@
 import type { Entrance } from "../../actors/receiver/admission.ts";
 import type { Members } from "../../actors/receiver/members.ts";
 import { scaledLimits } from "../../client/client.ts";
-import { chooseVoting } from "../../cluster/node/choose-voting.ts";
+import { chooseVoting } from "../../cluster/node/choose-rounds.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
