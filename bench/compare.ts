@@ -7,11 +7,11 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import { plural } from "../wire/plural.ts";
 import type { Checked } from "../wire/types.ts";
-import { withSameNames } from "./faults/kill-figures.ts";
 import { commitText, placementOf } from "./harness/setup.ts";
 import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";
+import { withSameNames } from "./report/same-names.ts";
 import type { Summary } from "./report/series.ts";
 
 /** A figure of both runs; `ratio` is after / before. */

@@ -27,6 +27,7 @@ import {
 } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
+import { withSameNames } from "./report/same-names.ts";
 import { labelled, ofMetric, type Row, variantTitle } from "./report/series.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
 
@@ -171,7 +172,8 @@ function counter(status: NodeStatus, actor: string, name: string): number {
   return status.counters[actor]?.[name] ?? 0;
 }
 
-function pictures(file: RunFile): Picture[] {
+function pictures(run: RunFile): Picture[] {
+  const file = withSameNames(run);
   const { setup, settings, summary } = file;
   if (hasShares(summary)) return [sharePicture(file)];
   if (summary.every(({ series }) => series === "")) return overTime(file);

@@ -9,7 +9,6 @@ import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
 import { readRun, runFilesAt } from "./compare.ts";
 import { coresBenchmark, spreadBenchmark } from "./cores.ts";
-import { withSameNames } from "./faults/kill-figures.ts";
 import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
@@ -37,6 +36,7 @@ import {
 } from "./report/charts.ts";
 import { limitLine } from "./report/findings.ts";
 import type { RunFile } from "./report/run-file.ts";
+import { withSameNames } from "./report/same-names.ts";
 import { captionWarningsOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
 import { labelled, type Summary } from "./report/series.ts";
 import { scalingBenchmark } from "./scaling.ts";

@@ -6,7 +6,7 @@ function isKillOnly({ benchmark, summary }: RunFile): boolean {
 }
 
 /** If the runs name those figures in both ways, they all get the names of a run with several faults. */
-export function withSameNames(run: RunFile, all: readonly RunFile[]): RunFile {
+export function withKillNames(run: RunFile, all: readonly RunFile[]): RunFile {
   if (!isKillOnly(run) || all.every(isKillOnly)) return run;
   const summary = run.summary.map((figure) => ({
     ...figure,
