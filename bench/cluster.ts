@@ -17,6 +17,7 @@ import { floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
 import { commandsSent, measureFromOutside, type OutsideSizes, outsideFloods } from "./harness/measure-from-outside.ts";
 import { ownerOf } from "./harness/money-accounts.ts";
 import { readNodeSettings } from "./harness/node-settings.ts";
+import { p99MsMaxIn } from "./harness/saturation.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import {
   at,
@@ -28,7 +29,7 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
-import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
+import { boundNotes, latencyNotes, latencyTable } from "./latency/rate-table.ts";
 import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
@@ -50,6 +51,7 @@ type Plan = {
   readonly urls: readonly string[];
   readonly workload: Workload;
   readonly sizes: OutsideSizes;
+  readonly p99MsMax: number;
   /** Steady rates, which replace the floods. */
   readonly steady: { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number } | undefined;
 };
@@ -121,6 +123,7 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     name: at(founded, 0).genesis.name,
     urls: first.nodes.map(({ url }) => url),
     workload: workloadOf({ ...flags, keys }),
+    p99MsMax: p99MsMaxIn(undefined, first.client.timeoutScale),
     sizes: {
       alone: base.alone,
       ...(warmUpSeconds === undefined ? { warmUp: base.warmUp } : { warmUpSeconds }),
@@ -164,7 +167,10 @@ function announcement({ name, urls, workload, sizes, steady }: Plan): string {
   ].join("\n");
 }
 
-async function measurePlan({ files, name, urls, workload, sizes, steady }: Plan, session: Session): Promise<Measured> {
+async function measurePlan(
+  { files, name, urls, workload, sizes, steady, p99MsMax }: Plan,
+  session: Session,
+): Promise<Measured> {
   const size = { nodes: urls.length, workload };
   requireOpenFiles({ ...size, clients: files.length });
   const settings = { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) };
@@ -192,12 +198,17 @@ async function measurePlan({ files, name, urls, workload, sizes, steady }: Plan,
   const tried: number[] = [];
   if (steady)
     for (let run = 1; run <= steady.runs; run++)
-      await measureWay({ via: "library", target }, { ...steady, run, tried }, { rows, samples, label: "" }, session);
+      await measureWay(
+        { via: "library", target, p99MsMax },
+        { ...steady, run, tried },
+        { rows, samples, label: "" },
+        session,
+      );
   else await measureFromOutside(driver, sizes, session, (run) => session.say(`run ${run} of ${sizes.runs}`), rows);
   const notes = [
     "processor, cores and version are those of the clients' machine.",
     "the warm-up is short, since its commands stay in the ledger: nodes that have just started are still cold.",
-    ...(steady ? latencyNotes(rows, ["library"]) : []),
+    ...(steady ? [...latencyNotes(rows, ["library"]), ...boundNotes(new Map([["", p99MsMax]]), steady.seconds)] : []),
     ...generatorNotes(rows),
   ];
   return {

@@ -8,15 +8,7 @@ import { demoPath } from "../state-machine/demo/front.ts";
 import { startBenchGateway } from "./harness/bench-gateway.ts";
 import { type SweepFlags, type Via, viaNames, type WorkloadFlags } from "./harness/flags.ts";
 import { gatewayDriver, openGatewayAccounts } from "./harness/gateway-driver.ts";
-import {
-  answeredPartMin,
-  drainSeconds,
-  generatorOf,
-  isSaturated,
-  openMin,
-  p99MsMaxIn,
-  type Steady,
-} from "./harness/generator.ts";
+import { drainSeconds, generatorOf, openMin, type Steady } from "./harness/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "./harness/hdr.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import {
@@ -31,13 +23,22 @@ import {
 } from "./harness/measure-flood.ts";
 import { type Observed, observe } from "./harness/observe.ts";
 import { type KindFigures, mixedKindsOf } from "./harness/request-kinds.ts";
+import { answeredPartMin, isSaturated } from "./harness/saturation.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
+import { p99MsMaxOf, sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { at, settingsOf } from "./harness/workloads.ts";
 import { isLowerBound } from "./latency/lower-bounds.ts";
 import { latencyPictures } from "./latency/rate-pictures.ts";
-import { lateMetric, latencyNotes, latencyTable, seriesName, titles, unansweredMetric } from "./latency/rate-table.ts";
+import {
+  boundNotes,
+  lateMetric,
+  latencyNotes,
+  latencyTable,
+  seriesName,
+  titles,
+  unansweredMetric,
+} from "./latency/rate-table.ts";
 import { stageMetric, stagesOf } from "./latency/stages.ts";
 import type { Measured } from "./report/run-file.ts";
 import { labelled, type Row } from "./report/series.ts";
@@ -82,6 +83,7 @@ export const regionsBenchmark: Benchmark<LatencyFlags> = { ...latencyBenchmark, 
 type Way = {
   readonly via: Via;
   readonly target: Target | Generated;
+  readonly p99MsMax: number;
   readonly gatewayUs?: (() => number) | undefined;
   /** Replaces `measureFlood` for the counted time. */
   readonly measure?: (offer: Steady) => Promise<Observed>;
@@ -139,6 +141,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
       ),
     ),
   );
+  const bounds = new Map(variants.map((variant) => [variant.label, p99MsMaxOf(variant, session)]));
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags, variants),
@@ -148,12 +151,13 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     warmUpSeconds,
     drainSeconds,
     answeredPartMin,
-    p99MsMax: p99MsMaxIn(session.regions),
+    p99MsMax: Math.max(...bounds.values()),
   };
   const turns = { entrants, runs: sizes.runs, warmUp };
   session.plan(settings, estimatedSeconds(turns, session));
   await takeTurns(turns, session);
-  return { settings, rows, samples, errors: [], notes: latencyNotes(rows, via) };
+  const notes = [...latencyNotes(rows, via), ...boundNotes(bounds, sizes.seconds)];
+  return { settings, rows, samples, errors: [], notes };
 }
 
 /** `vias` are the library, or ways through the gateway. */
@@ -200,7 +204,7 @@ function entrantOf(
             session.journal,
           );
         await measureWay(
-          { via, target, gatewayUs: overHttp?.cpuUs, measure: observed },
+          { via, target, p99MsMax: p99MsMaxOf(variant, session), gatewayUs: overHttp?.cpuUs, measure: observed },
           { ...sizes, run, tried: at(tried, i) },
           collected,
           session,
@@ -219,7 +223,7 @@ export async function measureWay(
 ): Promise<void> {
   const saturates = async (rate: number): Promise<boolean> => {
     const figures = await measureRate(way, rate, sizes.seconds);
-    const isOverloaded = isSaturated(figures, rate, session.regions);
+    const isOverloaded = isSaturated(figures, { rate, seconds: sizes.seconds }, way.p99MsMax);
     addRows(collected, way.via, rate, run, { ...figures, isOverloaded });
     const { p50Ms, p99Ms, commandsPerSecond } = figures;
     const shown = (ms: number): string => `${isLowerBound(ms, figures.unanswered) ? "at least " : ""}${ms.toFixed(1)}`;

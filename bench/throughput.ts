@@ -12,7 +12,7 @@ import { mixedFigures } from "./harness/request-kinds.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { sweepSettings, variantsOf, withOneLayout } from "./harness/sweep.ts";
-import { type Entrant, estimatedSeconds, memoryOf, takeTurns } from "./harness/take-turns.ts";
+import { type Entrant, estimatedSeconds, memoryOf, requireFilesFor, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
@@ -87,6 +87,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
     ...extents.settings,
     runs,
   };
+  requireFilesFor(entrants, session);
   const groups = Map.groupBy(entrants, ({ variant }) => Math.max(variant.nodes, alternatingNodesMax));
   const allTurns = [...groups.values()].map((group) => ({ entrants: group, runs, warmUp: extents.warmUp }));
   const advice = adviceFor(entrants, flags, session);

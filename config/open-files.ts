@@ -7,9 +7,16 @@ export function openFilesLimit(): number {
   return Number(stdout) || Number.POSITIVE_INFINITY;
 }
 
-/** Why one process cannot open `needed` files, with the fix; undefined if it can. `purpose` reads like "running 64 nodes". */
-export function flawOfOpenFiles(purpose: string, needed: number, limit: number = openFilesLimit()): string | undefined {
+/** Why one process cannot open `needed` files, with the fix; undefined if it can. `purpose` reads like "running 64 nodes", and `remedy` like "use fewer nodes". */
+export function flawOfOpenFiles(
+  purpose: string,
+  needed: number,
+  remedy: string,
+  limit: number = openFilesLimit(),
+): string | undefined {
   if (needed <= limit) return undefined;
   const advised = 2 ** Math.ceil(Math.log2(2 * needed));
-  return `${purpose} needs at least ${needed} open files, but the limit is ${limit}; raise it, as with ulimit -n ${advised}`;
+  // Node.js has already raised its soft limit to the hard one.
+  const raise = `raise the hard limit: with ulimit -n ${advised} as root, in /etc/security/limits.conf, or with a container's --ulimit`;
+  return `${purpose} needs at least ${needed} open files, but the limit is ${limit}; ${remedy}, or ${raise}`;
 }

@@ -50,5 +50,10 @@ export function passCertificate(
 
 function votesThroughLeader({ config, greetings, validators }: State, node: NodeId): boolean {
   const from = (node === config.self ? config.throughLeaderFrom : greetings.get(node)) ?? 0;
-  return from > 0 && validators.length >= from;
+  return isThroughLeader(from, validators.length);
+}
+
+/** True if a node with this `throughLeaderFrom` votes through the leader. */
+export function isThroughLeader(from: number, validators: number): boolean {
+  return from > 0 && validators >= from;
 }

@@ -17,7 +17,9 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readKeyFile } from "../../config/files/key-file.ts";
 import type { Layout } from "../../config/layouts.ts";
 import { flawOfOpenFiles } from "../../config/open-files.ts";
+import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
 import { sharingText } from "../../config/shared-processors.ts";
+import { isThroughLeader } from "../../consensus/votes.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
 import { labelled } from "../report/series.ts";
@@ -28,7 +30,7 @@ import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
 import { endedTerms } from "./watch-nodes.ts";
-import { at, type Sender, startDriver, type Workload } from "./workloads.ts";
+import { at, type DriverOptions, type Sender, startDriver, type Workload } from "./workloads.ts";
 
 export type Host = { readonly address: string; readonly enter: readonly string[]; readonly machine?: Machine };
 
@@ -37,6 +39,8 @@ export type BenchClusterOptions = {
   readonly journal?: Journal | undefined;
   readonly name?: string;
   readonly nodes: number;
+  /** The last so many nodes never start. */
+  readonly down?: number;
   readonly engine: EngineName;
   /** Verifying threads of each node; as `juno init` chooses unless given. */
   readonly threads?: number | undefined;
@@ -131,6 +135,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
     name: options.name ?? "",
     layouts: [...new Set(first.map((status) => status.layout ?? "unknown"))].sort(),
     timeoutScale: mustHave(readClientConfig(at(layout.clients, 0).config, {}, {})).client.timeoutScale ?? 1,
+    ...roundsOf(first, options.nodes),
     ...(options.processes && { processes: options.processes }),
     elections: 0,
     handOvers: 0,
@@ -150,6 +155,18 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   const kept = cleaning.move();
   const stop = (): Promise<void> => kept.disposeAsync();
   return { ...cluster, audit, record, pids: first.map(({ pid }) => pid), stop, [Symbol.asyncDispose]: stop };
+}
+
+function roundsOf(
+  statuses: readonly NodeStatus[],
+  validators: number,
+): Pick<ClusterRecord, "voting" | "batchDelaysMs"> {
+  const voting = statuses
+    .map(({ throughLeaderFrom }) => throughLeaderFrom)
+    .filter((from) => from !== undefined)
+    .map((from) => (isThroughLeader(from, validators) ? "through the leader" : "to all"));
+  const delays = statuses.map(({ batchDelayMs }) => batchDelayMs).filter((ms) => ms !== undefined);
+  return { voting: [...new Set(voting)], batchDelaysMs: [...new Set(delays)] };
 }
 
 type Connections = {
@@ -172,8 +189,8 @@ export function openFilesOf({ nodes, clients, hasRelays, generators = 0 }: Conne
 
 export function requireOpenFiles(connections: Connections): void {
   const purpose = `connecting ${connections.clients} clients to a cluster of ${connections.nodes}`;
-  const flaw = flawOfOpenFiles(purpose, openFilesOf(connections));
-  if (flaw !== undefined) throw new Error(`${flaw}, or use fewer --keys`);
+  const flaw = flawOfOpenFiles(purpose, openFilesOf(connections), "use fewer --keys or --nodes");
+  if (flaw !== undefined) throw new Error(flaw);
   const { nodes, processes = nodes, clients } = connections;
   const ofNodes = flawOfSharedFiles(nodes, processes, clients);
   if (ofNodes !== undefined) throw new Error(ofNodes);
@@ -189,7 +206,10 @@ export async function startLoadedCluster(
     random,
     set,
     journal,
-  }: Pick<Session, "set" | "engine" | "signal" | "random"> & Pick<BenchClusterOptions, "journal">,
+    bar,
+  }: Pick<Session, "set" | "engine" | "signal" | "random"> &
+    Pick<DriverOptions, "bar"> &
+    Pick<BenchClusterOptions, "journal">,
 ): Promise<BenchCluster & Target> {
   await using cleaning = new AsyncDisposableStack();
   const cluster = cleaning.use(
@@ -205,7 +225,7 @@ export async function startLoadedCluster(
     }),
   );
   const senders = await cluster.senders(workload.keys);
-  const driver = await startDriver(senders, workload, { ...options, random, signal: cluster.signal });
+  const driver = await startDriver(senders, workload, { ...options, random, bar, signal: cluster.signal });
   cleaning.move();
   return { ...cluster, driver };
 }
@@ -282,12 +302,13 @@ function nodeSettingsOf({
     if (other !== undefined) throw new Error(`this measurement runs with ${one}; leave out ${other}`);
   }
   const quiet = set.some((one) => one.startsWith("log.level=")) ? [] : ["log.level=warn"];
-  // Nodes that share processors would vote through the leader, which adds two long hops. Distant machines never choose that.
-  const choosesVoting = networkScale > 1 && !set.some((given) => given.startsWith("consensus.votesThroughLeader="));
-  const voting = choosesVoting ? ["consensus.votesThroughLeader=never"] : [];
+  // Nodes that share processors would add two long hops to a round, and overlap fewer rounds. Distant machines never choose that.
+  const distant =
+    networkScale > 1 ? ["consensus.votesThroughLeader=never", `consensus.batchDelayMs=${usualBatchDelayMs}`] : [];
+  const rounds = distant.filter((setting) => !set.some((given) => given.split("=")[0] === setting.split("=")[0]));
   // Also for a node that is alone in its process.
   const shared = processes === undefined ? [] : ["threads.layout=single"];
-  return [...new Set([...quiet, ...voting, ...needed, ...set, ...shared])];
+  return [...new Set([...quiet, ...rounds, ...needed, ...set, ...shared])];
 }
 
 function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids" | "record"> {
@@ -295,7 +316,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
   const signal = AbortSignal.any([options.signal, broken.signal]);
   const [here, settings] = [machineAt(layout.dir, signal), nodeSettingsOf(options)];
   const nodes = layout.nodes.map(({ name }, id) => ({ name, machine: here, enter: [], ...options.hosts?.[id] }));
-  const groups = processGroups([...nodes.keys()], options.processes);
+  const groups = processGroups([...nodes.keys()].slice(0, nodes.length - (options.down ?? 0)), options.processes);
   const groupOf = (id: number): readonly number[] => groups.find((group) => group.includes(id)) ?? [id];
   const namesOf = (id: number): string[] => groupOf(id).map((member) => at(nodes, member).name);
   /** The ends of the nodes that are meant to run. */

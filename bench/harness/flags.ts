@@ -284,7 +284,7 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
   readonly audit: Omit<Toggle, "default"> & Optional;
 } = {
   nodes: listFlag("Sizes of clusters (4)", 1, nodesMax),
-  down: listFlag("Followers that are stopped (0)", 0, nodesMax),
+  down: listFlag("Members that are down all the time (0)", 0, nodesMax),
   payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
   delay: listFlag("Milliseconds by which relays delay every connection, one way (0)", 0, 1000),
   regions: {

@@ -1,4 +1,5 @@
 /** Load generators that have their own clients: on threads of this process, or on the machines of `--hosts`. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { scaledLimits } from "../../client/client.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
@@ -15,15 +16,20 @@ import {
 } from "./generator.ts";
 import { silenceMs } from "./keep-open.ts";
 import { ownerOf } from "./money-accounts.ts";
-import { createRandom, type Random } from "./random.ts";
+import { createRandom } from "./random.ts";
+import type { Session } from "./session.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 import { at, driverOf, type Prepared, prepareLedger, type Sender, type Workload } from "./workloads.ts";
+
+type Preparing = { readonly unit: string; readonly total: number; readonly done: number };
 
 /** Arguments and results are plain data. */
 export type GeneratorCalls = {
   /** Connects the clients with these names, and waits until the cluster answers. `openMax` limits each one's commands in flight. */
   readonly connect: (names: readonly string[], openMax: number | undefined) => Promise<void>;
   readonly prepare: (owners: readonly string[], workload: Workload) => Promise<Prepared>;
+  /** How far `prepare` is, if it reports that. */
+  readonly progress: () => Promise<Preparing | undefined>;
   readonly drive: (prepared: Prepared, workload: Workload, seed: number) => Promise<void>;
   readonly offer: (offer: Offer, share: Share) => Promise<Tally>;
   readonly answered: () => Promise<Answered>;
@@ -48,6 +54,10 @@ export function generatorCalls({ dir, localOf = (same) => same, signingThreads }
   const { signal } = new AbortController();
   let senders: Sender[] = [];
   let generator: LoadGenerator | undefined;
+  let preparing: Preparing | undefined;
+  const bar: Session["bar"] = (unit, total) => (done) => {
+    preparing = { unit, total, done };
+  };
   return {
     connect: async (names, openMax) => {
       const layout = mustHave(findMembers(dir));
@@ -61,7 +71,8 @@ export function generatorCalls({ dir, localOf = (same) => same, signingThreads }
           );
         });
     },
-    prepare: (owners, workload) => prepareLedger(at(senders, 0).client, owners, localOf(workload), { signal }),
+    prepare: (owners, workload) => prepareLedger(at(senders, 0).client, owners, localOf(workload), { signal, bar }),
+    progress: async () => preparing,
     drive: async (prepared, workload, seed) => {
       const driver = await driverOf(senders, localOf(workload), prepared, { signal, random: createRandom(seed) });
       generator = generatorOf(driver, signal);
@@ -77,12 +88,32 @@ export function clientsOf<Client>(clients: readonly Client[], { place, places }:
   return clients.filter((_, key) => key % places === place);
 }
 
+const progressMs = 500;
+
+async function prepareThrough(
+  call: CallGenerator,
+  owners: readonly string[],
+  workload: Workload,
+  bar: Session["bar"],
+): Promise<Prepared> {
+  const work = call((generator) => generator.prepare(owners, workload));
+  let show: ((done: number) => void) | undefined;
+  for (;;) {
+    const prepared = await Promise.race([work, sleep(progressMs)]);
+    if (prepared !== undefined) return prepared;
+    const preparing = await call((generator) => generator.progress());
+    if (preparing === undefined) continue;
+    show ??= bar(preparing.unit, preparing.total);
+    show(preparing.done);
+  }
+}
+
 /** The benchmark's side: connects each generator's clients, and lets the first generator prepare the ledger. */
 export async function startGenerators(
   links: readonly CallGenerator[],
   { layout, signal }: BenchCluster,
   workload: Workload,
-  random: Random,
+  { random, bar }: Pick<Session, "random" | "bar">,
 ): Promise<LoadGenerator[]> {
   // A node that ends also ends the wait for the generators.
   const calls = links.map(
@@ -100,7 +131,7 @@ export async function startGenerators(
       return call((generator) => generator.connect(names, openMax));
     }),
   );
-  const prepared = await at(calls, 0)((generator) => generator.prepare(owners, workload));
+  const prepared = await prepareThrough(at(calls, 0), owners, workload, bar);
   const seeds = calls.map(() => random.below(2 ** 32));
   await Promise.all(calls.map((call, i) => call((generator) => generator.drive(prepared, workload, at(seeds, i)))));
   return calls.map((call) => {

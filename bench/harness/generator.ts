@@ -10,7 +10,6 @@ import {
   type RegionLatencies,
   recordOfKey,
 } from "../regions/region-figures.ts";
-import type { Regions } from "../regions/regions.ts";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
 import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
@@ -62,7 +61,7 @@ export const openMin = 256;
 export const batchCommands = 16;
 export const drainSeconds = 10;
 /** The answered rate ignores the first quarter of the time: the first answers arrive one latency late. */
-const settledPart = 0.25;
+export const settledPart = 0.25;
 
 export function generatorOf(given: Driver, signal: AbortSignal): LoadGenerator {
   let turn = 0;
@@ -136,24 +135,6 @@ function timeKinds(
 export function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
-}
-
-/** A rate saturates the cluster when less than this part of it is answered while it is offered ... */
-export const answeredPartMin = 0.95;
-/** ... or when one in a hundred waits longer. */
-export const p99MsMax = 1000;
-
-/** A command's five hops may each take half of the longest round trip. */
-export function p99MsMaxIn(regions: Regions | undefined): number {
-  return p99MsMax + (regions === undefined ? 0 : 2.5 * Math.max(...regions.roundTripMs.flat()));
-}
-
-export function isSaturated(
-  { commandsPerSecond, p99Ms, unanswered }: Omit<Tally, "busy">,
-  rate: number,
-  regions?: Regions,
-): boolean {
-  return commandsPerSecond < answeredPartMin * rate || p99Ms > p99MsMaxIn(regions) || unanswered > 0;
 }
 
 /** Whether the flood is sent by `floodAsPrompt`. */

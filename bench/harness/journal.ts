@@ -6,6 +6,9 @@ export type ClusterRecord = {
   /** The layouts of threads that its nodes have. */
   readonly layouts: readonly string[];
   readonly timeoutScale: number;
+  /** The ways in which its nodes vote, and their batch delays. Nodes before version 0.10 report neither. */
+  readonly voting?: readonly string[];
+  readonly batchDelaysMs?: readonly number[];
   /** With `--processes`: how many its nodes share. */
   readonly processes?: number;
   elections: number;

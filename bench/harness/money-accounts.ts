@@ -33,7 +33,7 @@ type Account = { readonly owner: string; readonly name: string };
 /** Enough for days of transfers of 1. */
 const balance = 1_000_000_000;
 /** About a millisecond of the applier. Larger commands count as long ones, after which a node changes its layout at its next start. */
-const openedAtOnce = 20;
+export const openedAtOnce = 20;
 /** No benchmark reaches this log index. */
 const farIndex = 1_000_000_000;
 const openerFile = join(ownRoot, "bench", "harness", "accounts.hop");

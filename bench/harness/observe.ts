@@ -4,10 +4,11 @@ import { type Counted, countedBetween } from "../latency/stages.ts";
 import { type Figure, regionFigures } from "../regions/region-figures.ts";
 import type { Regions } from "../regions/regions.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
-import { isSaturated, type Offer } from "./generator.ts";
+import type { Offer } from "./generator.ts";
 import type { Journal, Usage } from "./journal.ts";
 import { type NodeReading, watchOtherPrograms } from "./machine.ts";
 import { type FloodFigures, type Generated, measureFlood } from "./measure-flood.ts";
+import { isSaturated } from "./saturation.ts";
 import { at } from "./workloads.ts";
 
 export type Observable = Generated &
@@ -18,6 +19,8 @@ export type Observable = Generated &
     readonly placed?: { readonly regions: Regions; readonly nodes: number; readonly hasOnlyQueries: boolean };
     /** The processor time so far of the gateway that the load goes through; 0 where it cannot be read. */
     readonly gatewayUs?: (() => number) | undefined;
+    /** The latency up to which it sustains a steady rate. */
+    readonly p99MsMax?: number;
     /** The rate of each node's link. */
     readonly mbit?: number | undefined;
     /** The cores that the nodes are confined to, and whether the generator uses them too. */
@@ -68,8 +71,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   };
   const gatewayUs = (cluster.gatewayUs?.() ?? 0) - gatewayBeforeUs;
   const otherPrograms = otherProgramsSince((figures.cpuUsPerCommand * figures.commands + gatewayUs) / 1000);
-  const steadyLoad =
-    "rate" in offer && isSaturated(figures, offer.rate, cluster.placed?.regions) ? "saturating" : "sustained";
+  const steadyLoad = "rate" in offer && isSaturated(figures, offer, cluster.p99MsMax) ? "saturating" : "sustained";
   journal.observations.push({
     name,
     usage,

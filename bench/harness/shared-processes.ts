@@ -3,7 +3,7 @@ import { applicationsApart, oneThreadForAll } from "../../cluster/node/flaw-of-s
 import type { SweepFlags, WorkloadFlags } from "./flags.ts";
 import type { NodeSettings } from "./node-settings.ts";
 
-export type SharingFlags = Pick<SweepFlags, "processes" | "hosts" | "down"> &
+export type SharingFlags = Pick<SweepFlags, "processes" | "hosts"> &
   Pick<WorkloadFlags, "application"> & { readonly fault?: readonly string[] };
 
 /** Throws if a run with `--processes` could not be what it says. */
@@ -19,8 +19,6 @@ export function flawOfSharedRun(
 ): { readonly flag: string; readonly reason: string } | undefined {
   if (flags.fault !== undefined)
     return { flag: "--fault", reason: "nodes of one process fail together, so a fault cannot hit one member" };
-  if (flags.down?.some((count) => count > 0))
-    return { flag: "--down", reason: "nodes of one process stop together, so single followers cannot be stopped" };
   if (flags.hosts !== undefined) return { flag: "--hosts", reason: "only nodes on this machine can share a process" };
   if (flags.application !== undefined) return { flag: "--application", reason: applicationsApart };
   const layout = settings.get("threads.layout")?.find((value) => value !== "single" && value !== "auto");

@@ -1,7 +1,7 @@
 /** A sweep measures each combination of the listed values, a *variant*, on a cluster of its own. */
 
 import { tmpdir } from "node:os";
-import { processCount } from "../../cluster/ops/launch/process-groups.ts";
+import { processCount, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../config/layouts.ts";
 import { faultyMax } from "../../wire/quorum.ts";
@@ -23,6 +23,7 @@ import { startGeneratorThreads } from "./local-generators.ts";
 import type { Generated, Target } from "./measure-flood.ts";
 import type { Observable } from "./observe.ts";
 import { loadWorkload } from "./own-workload.ts";
+import { p99MsMaxIn } from "./saturation.ts";
 import type { Session } from "./session.ts";
 import { sharedLayout } from "./shared-layout.ts";
 import { readStorage } from "./storage.ts";
@@ -42,8 +43,20 @@ export type Variant = { readonly [Name in (typeof swept)[number]]?: number } & {
 };
 
 /** The most nodes in one process. */
-export function processNodesOf({ nodes, processes = nodes }: Pick<Variant, "nodes" | "processes">): number {
-  return Math.ceil(nodes / processes);
+export function processNodesOf({
+  nodes,
+  down = 0,
+  processes = nodes,
+}: Pick<Variant, "nodes" | "down" | "processes">): number {
+  return Math.ceil((nodes - down) / processes);
+}
+
+/** The latency up to which a variant's cluster sustains a steady rate. */
+export function p99MsMaxOf(
+  { nodes, processes = nodes, delay }: Variant,
+  { regions, hosts }: Pick<Session, "regions" | "hosts">,
+): number {
+  return p99MsMaxIn(delay ? equalDelays(delay) : regions, hosts === undefined ? timeoutScaleIn(nodes, processes) : 1);
 }
 
 /** Throws if a variant stops more nodes than its cluster tolerates. */
@@ -81,7 +94,10 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
     );
   const { processes } = flags;
   if (processes !== undefined)
-    return variants.map((variant) => ({ ...variant, processes: processCount(processes, variant.nodes) }));
+    return variants.map((variant) => ({
+      ...variant,
+      processes: processCount(processes, variant.nodes - (variant.down ?? 0)),
+    }));
   return withOneLayout(variants, { settings, hosts });
 }
 
@@ -145,14 +161,14 @@ export async function checkUse({ audit, workload }: Use): Promise<void> {
   if (workload.file !== undefined) await loadWorkload(workload);
 }
 
-/** Starts a variant's cluster, prepares its ledger, and stops followers if asked. */
+/** Starts a variant's cluster, and prepares its ledger. */
 export async function startVariant(variant: Variant, use: Use, session: Session): Promise<VariantCluster> {
-  const { nodes, down = 0 } = variant;
+  const { nodes } = variant;
   await using cleaning = new AsyncDisposableStack();
   const pids = new Set<number>();
   const cluster = await startCluster(variant, use, session, cleaning, pids);
-  const [leader, { commitIndex }] = [await cluster.leader(), await furthestOf(cluster)];
-  for (let i = 1; i <= down; i++) cluster.kill((leader + nodes - i) % nodes, "SIGKILL");
+  await cluster.leader();
+  const { commitIndex } = await furthestOf(cluster);
   if (session.hosts === undefined) for (const { pid } of await cluster.statuses()) pids.add(pid);
   let isSuspended = false;
   const signalAll: VariantCluster["signalAll"] = (signal) => {
@@ -185,13 +201,14 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
     isRemote: session.hosts !== undefined,
     hasRelays: Boolean(regions ?? variant.delay),
     mbit: use.network?.mbit,
+    p99MsMax: p99MsMaxOf(variant, session),
   };
   const kept = cleaning.move();
   return { ...cluster, ...place, generators, signalAll, finish, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 async function startCluster(
-  { label, nodes, layout, processes, set, payload, delay = 0 }: Variant,
+  { label, nodes, down = 0, layout, processes, set, payload, delay = 0 }: Variant,
   use: Use,
   session: Session,
   cleaning: AsyncDisposableStack,
@@ -200,7 +217,19 @@ async function startCluster(
   const { threads, gateway = false, network } = use;
   const { engine, signal, journal } = session;
   const workload = { ...use.workload, payload };
-  const options = { name: label, nodes, layout, threads, gateway, set, engine, signal, journal, rules: workload.rules };
+  const options = {
+    name: label,
+    nodes,
+    down,
+    layout,
+    threads,
+    gateway,
+    set,
+    engine,
+    signal,
+    journal,
+    rules: workload.rules,
+  };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   const relays = relayOptions(delay > 0 ? equalDelays(delay) : workload.regions, cleaning, network?.address);
   const { signingThreads } = relays;
@@ -213,7 +242,7 @@ async function startCluster(
     const { application, keys: clients } = workload;
     const cluster = cleaning.use(await startBenchCluster({ ...local, application, clients }));
     const links = startGeneratorThreads(workload.generators, { dir: cluster.layout.dir, signingThreads }, cleaning);
-    return { ...cluster, generators: await startGenerators(links, cluster, workload, session.random) };
+    return { ...cluster, generators: await startGenerators(links, cluster, workload, session) };
   }
   const here = cleaning.use(await startLoadedCluster(local, workload, { ...session, set }));
   return { ...here, generators: [(await use.feed?.(here, cleaning, pids)) ?? generatorOf(here.driver, here.signal)] };

@@ -53,11 +53,18 @@ const leadInCommands = 2000;
 export async function takeTurns(turns: Turns, session: Session): Promise<void> {
   const { entrants } = turns;
   for (const { use } of entrants) await checkUse(use);
-  if (session.hosts === undefined) for (const entrant of entrants) requireOpenFiles(connectionsOf(entrant));
+  requireFilesFor(entrants, session);
   for (const [place, group] of groupsOf(entrants).entries()) {
     if (place > 0) await session.saveSoFar();
     await measureGroup({ ...turns, entrants: group }, session);
   }
+}
+
+/** Throws if an entrant needs too many open files. The largest comes first, since its advice suits the others too. */
+export function requireFilesFor(entrants: readonly Entrant[], { hosts }: Session): void {
+  if (hosts !== undefined) return;
+  for (const entrant of entrants.toSorted((a, b) => b.variant.nodes - a.variant.nodes))
+    requireOpenFiles(connectionsOf(entrant));
 }
 
 /** The entrants of a group take turns with each other. Groups run one after the other. */

@@ -21,6 +21,7 @@ import {
   type Accounts,
   balanceExpression,
   moneyPath,
+  openedAtOnce,
   openerPath,
   openingCommands,
   payloadOf,
@@ -77,6 +78,8 @@ export type Driver = {
 export type DriverOptions = {
   readonly random: Random;
   readonly signal: AbortSignal;
+  /** Shows how many accounts are opened. */
+  readonly bar?: ((unit: string, total: number) => (done: number) => void) | undefined;
   /**
    * The checkout whose nodes and clients run, if versions are compared. Calls then go as ready bytes, since the libraries of older versions
    * take no values.
@@ -280,7 +283,7 @@ export async function openDemoAccounts(client: JunoClient, signal: AbortSignal):
 export async function openMoneyAccounts(
   client: JunoClient,
   accounts: Accounts,
-  { signal, checkout = ownRoot }: Omit<DriverOptions, "random">,
+  { signal, bar, checkout = ownRoot }: Omit<DriverOptions, "random">,
 ): Promise<void> {
   for (const path of [moneyPath, openerPath] as const) {
     const isPublished = saysOk((await client.query(`${path}\n0`, { signal })).outcome);
@@ -288,10 +291,17 @@ export async function openMoneyAccounts(
   }
   const [issue = "", ...openings] = openingCommands(accounts);
   requireOk(await client.send(issue, { signal }));
+  const show = bar?.("accounts opened", accounts.count);
+  let opened = 0;
+  const count = async (receipt: Promise<{ readonly outcome: Uint8Array }>): Promise<void> => {
+    requireOk(await receipt);
+    opened = Math.min(accounts.count, opened + openedAtOnce);
+    show?.(opened);
+  };
   // In portions, since each has an outcome of kilobytes.
   for (let first = 0; first < openings.length; first += openingsAtOnce) {
     const some = openings.slice(first, first + openingsAtOnce);
-    for (const receipt of await Promise.all(client.sendBatch(some, { signal }))) requireOk(receipt);
+    await Promise.all(client.sendBatch(some, { signal }).map(count));
   }
 }
 

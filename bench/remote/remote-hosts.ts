@@ -64,7 +64,7 @@ async function startOn(
   { nodes, generators }: Linked,
   options: BenchClusterOptions,
   workload: Workload,
-  { random }: Session,
+  session: Session,
 ): Promise<SweptCluster> {
   await Promise.all([...nodes, ...generators].map((link) => link.call((host) => host.clear())));
   const prepare = async (layout: ClusterLayout): Promise<void> => {
@@ -82,7 +82,7 @@ async function startOn(
     await startBenchCluster({ ...options, application: workload.application, clients: workload.keys, hosts, prepare }),
   );
   const calls = generators.map(({ call }) => call);
-  const started = await startGenerators(calls, cluster, workload, random);
+  const started = await startGenerators(calls, cluster, workload, session);
   cleaning.move();
   return { ...cluster, generators: started };
 }

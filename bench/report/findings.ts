@@ -1,5 +1,5 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
-import type { Observation, Usage } from "../harness/journal.ts";
+import type { ClusterRecord, Observation, Usage } from "../harness/journal.ts";
 import { inMemoryMark } from "../harness/storage.ts";
 import { at } from "../harness/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
@@ -77,23 +77,33 @@ export function factsOf(file: RunFile): Record<string, string | undefined> {
   const { clusters = [] } = conditions ?? {};
   const distinct = (values: readonly (string | number)[]): string | undefined =>
     new Intl.ListFormat("en-GB").format(new Set(values.map(String))) || undefined;
-  const layouts = Map.groupBy(clusters, (cluster) => cluster.layouts.join("+"));
-  const isEvident = layouts.size === 1 || clusters.every(({ name }) => name === "");
-  const layoutTexts = [...layouts].map(([layout, all]) => {
-    const names = all.map(({ name }) => name).filter((name) => name !== "" && !name.includes(layout));
-    return isEvident || names.length === 0 ? layout : `${layout} (${listed(names)})`;
-  });
   const changes = leaderChangesOf(file);
   const where = listed(changes.filter(({ count }) => count > 0).map(({ name }) => name));
   const total = changes.reduce((sum, { count }) => sum + count, 0);
   return {
     storage: setup.storage,
     sync: setup.syncMs === undefined ? undefined : `${setup.syncMs} ms`,
-    layout: distinct(layoutTexts),
+    layout: distinct(choiceTexts(clusters, ({ layouts }) => layouts)),
+    votes: distinct(choiceTexts(clusters, ({ voting = [] }) => voting)),
+    "batch delay": distinct(choiceTexts(clusters, ({ batchDelaysMs = [] }) => batchDelaysMs.map((ms) => `${ms} ms`))),
     processes: distinct(clusters.flatMap(({ processes }) => processes ?? [])),
     timeoutScale: distinct(clusters.map(({ timeoutScale }) => timeoutScale)),
     "leader changes": changes.length === 0 ? undefined : `${total}${where && ` (${where})`}`,
   };
+}
+
+/** A text for each choice that nodes have made. If the clusters differ, it names those with that choice. */
+function choiceTexts(
+  clusters: readonly ClusterRecord[],
+  choicesOf: (cluster: ClusterRecord) => readonly string[],
+): string[] {
+  const groups = Map.groupBy(clusters, (cluster) => choicesOf(cluster).join("+"));
+  return [...groups]
+    .filter(([choice]) => choice !== "")
+    .map(([choice, all]) => {
+      const names = all.map(({ name }) => name).filter((name) => name !== "" && !name.includes(choice));
+      return groups.size === 1 || names.length === 0 ? choice : `${choice} (${listed(names)})`;
+    });
 }
 
 /** During each measurement; for a run that observes none, or only the time before a fault, during each cluster's life. */

@@ -73,6 +73,10 @@ export type NodeStatus = {
   readonly layout?: Layout;
   /** Why the node has this layout, as a clause. */
   readonly layoutReason?: string;
+  /** The number of validators from which on it votes through the leader; 0 for never. Absent before version 0.10, like the next field. */
+  readonly throughLeaderFrom?: number;
+  /** The value that the node uses, which it may have chosen itself. */
+  readonly batchDelayMs?: number;
   /** Seconds that each thread of actors was busy. */
   readonly threads?: Readonly<Record<string, number>>;
   /** Processor time of each thread that works in order. Unlike `threads`, it leaves out waits for a core or the disk. */

@@ -4,7 +4,9 @@ import test from "ava";
 import { readRun, renderComparison } from "../../bench/compare.ts";
 import { floodBenchmark } from "../../bench/flood.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { p99MsMaxOf } from "../../bench/harness/sweep.ts";
 import { at } from "../../bench/harness/workloads.ts";
+import { boundNotes } from "../../bench/latency/rate-table.ts";
 import { jointPicture } from "../../bench/plot.ts";
 import { recoveryBenchmark, recoveryOf } from "../../bench/recovery.ts";
 import { headingOf } from "../../bench/report/charts.ts";
@@ -107,4 +109,32 @@ test("a picture of several runs names the load as that of one run does", (t) => 
       load,
     );
   }
+});
+
+test("the memory of nodes and of shared processes is drawn and compared as one figure", (t) => {
+  const memory = (holder: string, series: string, value: number) => ({
+    series,
+    xName: "",
+    x: "",
+    run: 1,
+    metric: `greatest memory of a ${holder}`,
+    unit: "MiB",
+    value,
+  });
+  const runOf = (nodes, ...rows) => sampleRun("flood", { settings: { nodes }, rows });
+  const sweep = runOf([2, 8], memory("node", "nodes=2", 111.25), memory("process", "nodes=8", 333.75));
+  const alone = runOf(8, memory("node", "", 111.25));
+  const shared = runOf(8, memory("process", "", 333.75));
+  for (const drawn of [floodBenchmark.pictures(sweep), jointPicture([alone, shared])])
+    t.regex(JSON.stringify(drawn), /111\.25.*333\.75/);
+  t.regex(renderComparison(alone, shared), /greatest memory of a process.* 3\.00 x/);
+});
+
+test("a latency run names the bound of each variant", (t) => {
+  const distant = p99MsMaxOf({ label: "", nodes: 4, set: [], delay: 200 }, {});
+  const large = p99MsMaxOf({ label: "", nodes: 32, set: [], processes: 1 }, {});
+  t.deepEqual(boundNotes(new Map(Object.entries({ distant, large })), 10), [
+    "distant: a rate is sustained if its p99 is at most 2,000 ms, and 92 % of it is answered while it is offered.",
+    "large: a rate is sustained if its p99 is at most 4,000 ms, and 86 % of it is answered while it is offered.",
+  ]);
 });

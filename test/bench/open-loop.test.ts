@@ -1,7 +1,8 @@
 import test from "ava";
-import { isSaturated, tallyOf } from "../../bench/harness/generator.ts";
+import { tallyOf } from "../../bench/harness/generator.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
 import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/harness/open-loop.ts";
+import { isSaturated, p99MsMaxIn } from "../../bench/harness/saturation.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
 import fc from "../properties.ts";
 
@@ -52,7 +53,7 @@ const figuresAt = (loop: OpenLoop, rate: number, seconds: number) => {
     p50: tally.p50Ms,
     p99: tally.p99Ms,
     max: percentileMs(tally.latencies, 100),
-    saturated: isSaturated(tally, rate),
+    saturated: isSaturated(tally, { rate, seconds }),
   };
 };
 
@@ -89,6 +90,22 @@ test("a cluster that falls behind, or leaves commands unanswered, is saturated",
   );
   t.true(lost.saturated);
   t.true(lost.max >= 5990);
+});
+
+test("64 nodes on two processors sustain a rate in long rounds, wherever these end, but not with a growing backlog", (t) => {
+  const saturates = (latency: (dueMs: number) => number) =>
+    isSaturated(tallyOf(loopOf(50, 10, latency), 10), { rate: 50, seconds: 10 }, p99MsMaxIn(undefined, 16));
+  for (let roundMs = 300; roundMs <= 1000; roundMs += 50)
+    for (let phaseMs = 0; phaseMs < roundMs; phaseMs += 70)
+      t.false(
+        saturates((dueMs) => 2 * roundMs - ((dueMs + phaseMs) % roundMs)),
+        `${roundMs}, ${phaseMs}`,
+      );
+  t.true(saturates((dueMs) => 500 + dueMs / 4));
+  t.deepEqual(
+    [1, 4, 8, 16].map((slowdown) => p99MsMaxIn(undefined, slowdown)),
+    [1000, 1000, 2000, 4000],
+  );
 });
 
 test("a low rate that is answered at once is sustained", (t) => {

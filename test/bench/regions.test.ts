@@ -1,8 +1,9 @@
 /** The file of `--regions`, the least latency that it allows, and the figures by region. */
 import test from "ava";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { isSaturated, tallyOf } from "../../bench/harness/generator.ts";
+import { tallyOf } from "../../bench/harness/generator.ts";
 import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
+import { isSaturated, p99MsMaxIn } from "../../bench/harness/saturation.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
 import { leastLatencyMs } from "../../bench/regions/least-latency.ts";
 import { createRegionLatencies, recordOfKey, regionFigures } from "../../bench/regions/region-figures.ts";
@@ -89,7 +90,8 @@ test("timeouts, the demo's keys and the limit of a sustained rate follow the reg
   t.like(sharedWorkloadOf(demo, { regions: three }, 16), { keys: 3, generators: 3, isOneClient: undefined });
   t.like(sharedWorkloadOf({ ...demo, generators: 4 }, { regions: three }), { keys: 6, generators: 4 });
   const empty = tallyOf({ startedAt: 0, sent: 0, answers: [], unanswered: [], lateMs: [], endedMs: 0, refused: 0 }, 1);
-  const saturates = (p99Ms: number) => isSaturated({ ...empty, commandsPerSecond: 10, p99Ms }, 10, three);
+  const saturates = (p99Ms: number) =>
+    isSaturated({ ...empty, commandsPerSecond: 10, p99Ms }, { rate: 10, seconds: 1 }, p99MsMaxIn(three));
   t.deepEqual([1575, 1576].map(saturates), [false, true]);
 });
 

@@ -1,13 +1,14 @@
 /** Benchmarks with `--processes`. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { readRun, renderComparison } from "../../bench/compare.ts";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { mustHave, startLoadedCluster } from "../../bench/harness/bench-cluster.ts";
+import { silentSession } from "../../bench/harness/session.ts";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { sampleRun } from "../bench/sample-run.ts";
 import { leftNothing } from "../e2e/bench-measured.ts";
-import { benchFolders, runBenchHere } from "../e2e/bench-process.ts";
+import { benchFolders, runBench, runBenchHere } from "../e2e/bench-process.ts";
 import { rowsOf } from "../e2e/bench-run-file.ts";
 
 test.serial("a run names its processes, counts each once, and leaves out what it cannot measure", async (t) => {
@@ -45,4 +46,43 @@ test.serial("a flood reports the memory of processes", async (t) => {
   t.is(code, 0, stderr);
   t.regex(stdout, /greatest memory of a process/);
   t.notRegex(stdout, /memory of a node/);
+});
+
+test.serial(
+  "members can be down in shared processes, and the result names each variant's voting and batching",
+  async (t) => {
+    const folders = benchFolders(t);
+    const line = "flood -n 8 --down 2 --delay 0,17 --processes 1 --quick --workload demo --commands 300 --audit --out";
+    const { code, stdout, stderr } = await runBenchHere(folders, [...line.split(" "), folders.out]);
+    t.is(code, 0, stderr);
+    t.is(stderr.match(/^audit: the log is valid/gm)?.length, 2);
+    const printed = stdout.replaceAll(/\s+/g, " ");
+    t.regex(printed, /votes through the leader \(delay=0\) and to all \(delay=17\)/);
+    t.regex(printed, /batch delay (40|80) ms \(delay=0\) and 20 ms \(delay=17\)/);
+    t.regex(renderComparison(sampleRun("flood"), mustHave(readRun(folders.out))), /votes differs/);
+    leftNothing(t, folders);
+  },
+);
+
+test.serial("nodes that are down never start, and opening accounts shows its progress", async (t) => {
+  const shown: string[] = [];
+  const bar = (unit: string, total: number) => (done: number) => void shown.push(`${done} of ${total} ${unit}`);
+  const session = { ...silentSession(new AbortController().signal, 1), engine: "simd", set: [], bar };
+  const workload = { name: "money", keys: 1, accounts: 1010 };
+  await using cluster = await startLoadedCluster({ nodes: 4, down: 1, processes: 1 }, workload, session);
+  t.deepEqual(
+    cluster.layout.nodes.map(({ dir }) => existsSync(join(dir, "data", "ledger.sqlite"))),
+    [true, true, true, false],
+  );
+  t.true(shown.length > 2);
+  t.is(shown.at(-1), "1010 of 1010 accounts opened");
+});
+
+test.serial("a sweep whose last size needs too many open files is refused before its first", async (t) => {
+  const line = "throughput --workload demo --nodes 4,64 --processes 2";
+  const limited = ["sh", "-c", 'ulimit -n 1024 && exec "$@"', "sh"];
+  const { code, stderr } = await runBench(benchFolders(t), line.split(" "), undefined, limited);
+  t.is(code, 1);
+  t.regex(stderr, /32 of 64 nodes .* use more --processes/);
+  t.notRegex(stderr, /Estimated duration|nodes=4/);
 });

@@ -92,8 +92,17 @@ test("shared processes need less memory, and more open files each", (t) => {
   t.regex(memoryWarning(64, { ...laptop, memoryBytes: 2 ** 30 }, 2) ?? "", /under load/);
   t.regex(
     flawOfCapacity(64, { ...laptop, openFiles: 4096 }, 2) ?? "",
-    /32 of 64 nodes in one process .* more --processes$/,
+    /32 of 64 nodes in one process .*; use more --processes \(at least 3\), or raise the hard limit/,
   );
+});
+
+test("the advised number of processes is the least that fits the open files", (t) => {
+  for (const openFiles of [400, 1024, 2048, 4096]) {
+    const flawWith = (processes: number) => flawOfCapacity(64, { memoryBytes: 2 ** 40, openFiles }, processes);
+    const advised = Number(/\(at least (\d+)\)/.exec(flawWith(1) ?? "")?.[1]);
+    t.is(flawWith(advised), undefined);
+    t.truthy(flawWith(advised - 1));
+  }
 });
 
 test("a log line belongs to its writer, also if its facts name another node", (t) => {
@@ -123,7 +132,6 @@ for (const [line, other] of [
   ["flood --fault kill", "--fault"],
   ["throughput --hosts hosts.toml", "--hosts"],
   ["latency --application machine.mjs", "--application"],
-  ["flood --down 0,1", "--down"],
   ["throughput --set threads.layout=single,packed", "threads.layout=packed"],
 ] as const) {
   test(`bench ${line} is refused with --processes`, async (t) => {

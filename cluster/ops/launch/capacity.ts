@@ -43,7 +43,7 @@ export function flawOfCapacity(
   if (needed > memoryBytes)
     return `${purpose} needs at least ${showBytes(needed)} of memory, but ${showBytes(memoryBytes)} is available; free some, or use fewer nodes`;
   return (
-    flawOfOpenFiles(purpose, ownFiles + nodes * filesPerNode, openFiles) ??
+    flawOfOpenFiles(purpose, ownFiles + nodes * filesPerNode, "use fewer nodes", openFiles) ??
     flawOfSharedFiles(nodes, processes, usualClients, openFiles)
   );
 }
@@ -53,13 +53,19 @@ export function flawOfSharedFiles(
   nodes: number,
   processes: number,
   clients: number,
-  openFiles?: number,
+  openFiles: number = openFilesLimit(),
 ): string | undefined {
   if (processes >= nodes) return undefined;
   const sharing = Math.ceil(nodes / processes);
-  const needed = ownFiles + sharing * (2 * (nodes - 1) + clients + filesOfNode);
-  const flaw = flawOfOpenFiles(`running ${sharing} of ${nodes} nodes in one process`, needed, openFiles);
-  return flaw && `${flaw}, or use more --processes`;
+  const ofNode = 2 * (nodes - 1) + clients + filesOfNode;
+  const fitting = Math.floor((openFiles - ownFiles) / ofNode);
+  const remedy = fitting > 0 ? `use more --processes (at least ${Math.ceil(nodes / fitting)})` : "use fewer nodes";
+  return flawOfOpenFiles(
+    `running ${sharing} of ${nodes} nodes in one process`,
+    ownFiles + sharing * ofNode,
+    remedy,
+    openFiles,
+  );
 }
 
 /** Undefined if the memory also suffices under load. */
