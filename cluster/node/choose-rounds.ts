@@ -12,19 +12,26 @@ type Machine = Pick<Place, "nodes" | "processors">;
 /** With fewer validators, the two further hops cost as much as the saved messages. */
 const validatorsMin = 7;
 
-/** How many times longer a round takes because nodes share processors; 1 if they have enough. */
-function slowdownOf({ nodes, processors }: Machine): number {
-  return sharedProcessors(nodes, processors)?.timeoutScale ?? 1;
+function isCrowded({ nodes, processors }: Machine): boolean {
+  return sharedProcessors(nodes, processors) !== undefined;
 }
 
 /** The number of validators from which on a node votes through the leader; 0 for never. */
 export function chooseVoting(setting: NodeConfig["consensus"]["votesThroughLeader"], machine: Machine): number {
   if (setting === "always") return 1;
-  return setting === "never" || slowdownOf(machine) === 1 ? 0 : validatorsMin;
+  return setting === "never" || !isCrowded(machine) ? 0 : validatorsMin;
 }
 
-/** The default grows with a round, but never by more than the timeouts, by which followers judge the leader. */
+/** A round's processor time grows with the square of the nodes, since each checks a quorum's signatures. Measured on a Xeon at 2 GHz. */
+const roundMsPerPair = 0.25;
+
+/**
+ * Unless the user has set it, the next batch waits for as long as a round keeps the processors busy. A round that takes longer waits for
+ * disks or links, which batches can share. The delay grows no more than the timeouts, by which followers judge the leader.
+ */
 export function chooseBatchDelayMs(consensus: NodeConfig["consensus"], machine: Machine): number {
   const { batchDelayMs, timeoutScale = 1 } = consensus;
-  return isBatchDelayOpen(consensus) ? batchDelayMs * Math.min(slowdownOf(machine), timeoutScale) : batchDelayMs;
+  if (!isBatchDelayOpen(consensus) || !isCrowded(machine)) return batchDelayMs;
+  const roundMs = Math.round((roundMsPerPair * machine.nodes ** 2) / machine.processors);
+  return Math.min(Math.max(batchDelayMs, roundMs), batchDelayMs * timeoutScale);
 }

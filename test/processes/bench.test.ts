@@ -52,13 +52,13 @@ test.serial(
   "members can be down in shared processes, and the result names each variant's voting and batching",
   async (t) => {
     const folders = benchFolders(t);
-    const line = "flood -n 8 --down 2 --delay 0,17 --processes 1 --quick --workload demo --commands 300 --audit --out";
+    const line = "flood -n 16 --down 5 --delay 0,17 --processes 1 --quick --workload demo --commands 300 --audit --out";
     const { code, stdout, stderr } = await runBenchHere(folders, [...line.split(" "), folders.out]);
     t.is(code, 0, stderr);
     t.is(stderr.match(/^audit: the log is valid/gm)?.length, 2);
     const printed = stdout.replaceAll(/\s+/g, " ");
     t.regex(printed, /votes through the leader \(delay=0\) and to all \(delay=17\)/);
-    t.regex(printed, /batch delay (40|80) ms \(delay=0\) and 20 ms \(delay=17\)/);
+    t.regex(printed, /batch delay (32|64) ms \(delay=0\) and 20 ms \(delay=17\)/);
     t.regex(renderComparison(sampleRun("flood"), mustHave(readRun(folders.out))), /votes differs/);
     leftNothing(t, folders);
   },

@@ -18,7 +18,11 @@ const defaults = nodeDefaults(0, "node0");
 test("the batch delay grows only where nodes share processors, and no more than their timeouts", (t) => {
   const delayOf = (nodes: number, processors: number, timeoutScale?: number) =>
     chooseBatchDelayMs({ ...defaults.consensus, timeoutScale }, { nodes, processors });
-  t.deepEqual([delayOf(8, 2, 2), delayOf(64, 2, 16), delayOf(64, 2, 32), delayOf(64, 2, 2)], [40, 320, 320, 40]);
+  t.deepEqual(
+    [8, 16, 32, 64].map((nodes) => delayOf(nodes, 2, nodes / 4)),
+    [20, 32, 128, 320],
+  );
+  t.deepEqual([delayOf(64, 2, 32), delayOf(64, 2, 2), delayOf(64, 32, 16)], [512, 40, 20]);
   t.deepEqual([delayOf(4, 1, 8), delayOf(7, 2), delayOf(1, 2, 16), delayOf(64, 2)], [20, 20, 20, 20]);
 });
 
