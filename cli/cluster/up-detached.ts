@@ -4,10 +4,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitScale } from "../../cluster/ops/launch/capacity.ts";
 import { isClusterReady, isLate, type ReadinessWait } from "../../cluster/ops/launch/cluster-readiness.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
+import { timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import { startProgressOf, stepsOfStart } from "../../cluster/ops/launch/start-progress.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
@@ -72,7 +72,7 @@ async function untilReady(
   launcher: ChildProcess,
   progress: Progress,
 ): Promise<readonly (NodeStatus | undefined)[] | "stopped" | "late"> {
-  const scale = waitScale(cluster.nodes.length, cluster.processes);
+  const scale = timeoutScaleIn(cluster.nodes.length, cluster.processes);
   const until = performance.now() + readyWithinMs * scale;
   const wait: ReadinessWait = { gateway: cluster.gateway, env: cluster.env, scale };
   let steps = cluster.nodes.map(() => 0);
@@ -100,6 +100,6 @@ async function untilReady(
 }
 
 function readStatuses({ nodes, processes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
-  const waitMs = answerMs * waitScale(nodes.length, processes);
+  const waitMs = answerMs * timeoutScaleIn(nodes.length, processes);
   return Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
 }

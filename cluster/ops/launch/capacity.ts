@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { flawOfOpenFiles, openFilesLimit } from "../../../config/open-files.ts";
 import { showBytes } from "../../status/show-bytes.ts";
-import { timeoutScaleIn } from "./process-groups.ts";
 
 export type Capacity = { readonly memoryBytes: number; readonly openFiles: number };
 
@@ -73,9 +72,4 @@ export function memoryWarning(nodes: number, { memoryBytes }: Capacity, processe
   const needed = processes * floodedBytes + (nodes - processes) * sharingBytes.flooded;
   if (needed <= memoryBytes) return undefined;
   return `under load, this cluster needs about ${showBytes(needed)} of memory, but ${showBytes(memoryBytes)} is available`;
-}
-
-/** The factor for the launcher's waits. Many nodes take longer to start and to stop, and each status costs them processor time. */
-export function waitScale(nodes: number, processes: number = Number.POSITIVE_INFINITY): number {
-  return timeoutScaleIn(nodes, processes);
 }

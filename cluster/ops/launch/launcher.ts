@@ -9,13 +9,12 @@ import { stopScale } from "../../../config/shared-processors.ts";
 import { gatewayDrainMs } from "../../http/limits.ts";
 import { leftOutText, nodeOfLine } from "../../text-log.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
-import { waitScale } from "./capacity.ts";
 import { isClusterReady } from "./cluster-readiness.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
 import { isStarted, poll, type Watched } from "./node-polling.ts";
-import { groupName, processGroups } from "./process-groups.ts";
+import { groupName, processGroups, timeoutScaleIn } from "./process-groups.ts";
 import { type End, type Supervisor, supervise } from "./supervisor.ts";
 
 export type UpOptions = {
@@ -125,7 +124,7 @@ function superviseProcess(
   // In a checkout the gateway removes the types from its page's modules, which Node.js calls experimental.
   const flags = verb === "gateway" ? ["--disable-warning=ExperimentalWarning"] : [];
   const isShared = members.length > 1;
-  const scale = Math.max(waitScale(options.nodes.length), stopScale(members.length));
+  const scale = Math.max(timeoutScaleIn(options.nodes.length), stopScale(members.length));
   const command = {
     args: [...flags, options.entry ?? junoEntry(), verb, ...members.flatMap(({ config }) => ["--config", config])],
     // Only a line of JSON says which node has written it.
@@ -199,7 +198,7 @@ async function run(
   const checkReady = readyCheck(options, watched, () => {
     if (!stop.aborted) view.ready();
   });
-  const polling = poll(watched, options.pollMs ?? 500 * waitScale(watched.length, options.processes), () => {
+  const polling = poll(watched, options.pollMs ?? 500 * timeoutScaleIn(watched.length, options.processes), () => {
     if (!isLayoutShown) isLayoutShown = showLayout(watched, view);
     view.watch(watched, stop.aborted);
     void checkReady();
@@ -219,7 +218,7 @@ function readyCheck(
   watched: readonly Watched[],
   onReady: () => void,
 ): () => Promise<void> {
-  const wait = { gateway, env, scale: waitScale(watched.length, processes) };
+  const wait = { gateway, env, scale: timeoutScaleIn(watched.length, processes) };
   let isDue = true;
   return async () => {
     if (!isDue) return;

@@ -14,8 +14,12 @@ export function processGroups<Node>(nodes: readonly Node[], processes: number = 
   return [...Map.groupBy(nodes, (_, place) => Math.floor((place * processes) / nodes.length)).values()];
 }
 
-/** The `timeoutScale` that these nodes need. Nodes of one process use one processor, however many the machine has. */
-export function timeoutScaleIn(nodes: number, processes: number, processors: number = usableProcessors()): number {
+/** The `timeoutScale` that these nodes need, which also scales the launcher's waits. Nodes of one process use one processor, however many the machine has. */
+export function timeoutScaleIn(
+  nodes: number,
+  processes: number = nodes,
+  processors: number = usableProcessors(),
+): number {
   return sharedProcessors(nodes, Math.min(processes, processors))?.timeoutScale ?? 1;
 }
 
