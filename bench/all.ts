@@ -18,7 +18,7 @@ import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
-import { latencyBenchmark, regionsBenchmark } from "./latency.ts";
+import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
@@ -126,6 +126,8 @@ function partsOf(
     "threads.layout=spread",
   ];
   const timed = { seconds: floodSeconds, runs };
+  // 64 processes need too much memory.
+  const mayShare = mayShareProcesses(common.set ?? [], context.process.env);
   const continents = join(packageRoot, "examples", "regions", "continents.toml");
   return {
     peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
@@ -135,8 +137,7 @@ function partsOf(
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
-    // 64 processes need too much memory.
-    throughput: mayShareProcesses(common.set ?? [], context.process.env)
+    throughput: mayShare
       ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] })
       : part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] }),
     separate: part(separateBenchmark, demo, { ...timed, nodes: [4, 8, 12, 16, 20] }),
@@ -144,6 +145,11 @@ function partsOf(
       latencyBenchmark,
       { ...demo, via: ["library", "gateway"] },
       { rates: [200, 1000, 2500, 4000, 8000, 10_000], seconds },
+    ),
+    sizes: part(
+      sizesBenchmark,
+      { ...demo, via: ["library"], ...(mayShare && { processes: "auto" }) },
+      { nodes: mayShare ? [4, 16, 64] : [4, 16], rates: [50, 200, 500, 1500, 4000, 8000], seconds: 5, runs },
     ),
     flood: part(
       floodBenchmark,

@@ -79,6 +79,13 @@ export const latencyBenchmark: Benchmark<LatencyFlags> = {
 /** `juno bench all` saves its run with regions under this name. Its only picture is the one that every such run gets. */
 export const regionsBenchmark: Benchmark<LatencyFlags> = { ...latencyBenchmark, name: "regions", pictures: () => [] };
 
+/** `juno bench all` saves its latencies of several cluster sizes under this name. */
+export const sizesBenchmark: Benchmark<LatencyFlags> = {
+  ...latencyBenchmark,
+  name: "sizes",
+  pictures: (file) => latencyPictures(file).slice(0, 1),
+};
+
 /** One way into the cluster. `gatewayUs` is the gateway's processor time so far. */
 type Way = {
   readonly via: Via;

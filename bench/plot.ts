@@ -19,7 +19,7 @@ import { at, workloadTitle } from "./harness/workloads.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
-import { latencyBenchmark, regionsBenchmark } from "./latency.ts";
+import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
@@ -64,6 +64,7 @@ const reports: readonly Report[] = [
   regionsBenchmark,
   scalingBenchmark,
   separateBenchmark,
+  sizesBenchmark,
   spreadBenchmark,
   throughputBenchmark,
   checkBenchmark,

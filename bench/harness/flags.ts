@@ -58,7 +58,6 @@ export const threadsFlag: Parsed<number> & Optional = countFlag(
 
 /** Transfers of std/money, queries of its balances, or the demo's transfer between two accounts. */
 export const workloadNames = ["money", "balances", "demo"] as const;
-export type WorkloadName = (typeof workloadNames)[number];
 
 export type WorkloadFlags = {
   readonly workload?: string;
@@ -151,6 +150,7 @@ export const partNames = [
   "spread",
   "flood",
   "latency",
+  "sizes",
   "recovery",
   "faults",
   "regions",

@@ -26,7 +26,14 @@ export function latencyPictures(file: RunFile): Picture[] {
           order: Number(x),
         })),
     );
-    return { title, x: { title: "answered, commands/s" }, y, marks: marksOf(points, true) };
+    // A large cluster's whole curve would lie at the left edge of a linear axis.
+    const isLog = Array.isArray(settings.nodes) && points.every(({ x }) => x > 0);
+    return {
+      title,
+      x: { title: "answered, commands/s", ...(isLog && { scale: "log" }) },
+      y,
+      marks: marksOf(points, true),
+    };
   };
   const percentiles: Panel = {
     title: "Percentiles by offered rate (first run)",

@@ -17,6 +17,7 @@ export const pageOrder: readonly string[] = [
   "spread",
   "flood",
   "latency",
+  "sizes",
   "recovery",
   "faults",
   "regions",

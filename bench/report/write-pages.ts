@@ -8,6 +8,7 @@
 
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
 import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { commitText, type Setup } from "../harness/setup.ts";
@@ -37,6 +38,7 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   latency: "How does latency grow with throughput?",
   "latency-stages": "Where does a command's time go?",
   "latency-gateway": "How much latency does the gateway add?",
+  sizes: "Latency under load, by cluster size",
   flood: "How do the leader's batches follow the load?",
   "flood-effects": "Throughput, latency and memory",
   recovery: "How long does a cluster pause when its leader fails?",
@@ -100,7 +102,7 @@ export function writePages(folder: string): string[] {
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
   const file = readRun(run, folder);
   if (file === undefined) {
-    const verb = ["faults", "separate", "spread", "regions"].includes(run) ? `all --only ${run}` : run;
+    const verb = ["faults", "separate", "sizes", "spread", "regions"].includes(run) ? `all --only ${run}` : run;
     if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
@@ -154,8 +156,10 @@ function conditionSentences(file: RunFile): string[] {
   const { node, engine, storage, syncMs } = file.setup;
   const { clusters = [] } = file.conditions ?? {};
   const layouts = new Set(clusters.flatMap((cluster) => cluster.layouts.map((layout) => `\`${layout}\``)));
-  const scales = clusters.map(({ timeoutScale }) => timeoutScale);
-  const scale = [...new Set([Math.min(...scales), Math.max(...scales)])].join(" to ");
+  const rangeOf = (values: readonly number[]): string =>
+    [...new Set([Math.min(...values), Math.max(...values)])].join(" to ");
+  const scale = rangeOf(clusters.map(({ timeoutScale }) => timeoutScale));
+  const delays = clusters.flatMap(({ batchDelaysMs = [] }) => batchDelaysMs);
   const changes = leaderChangesOf(file).reduce((sum, { count }) => sum + count, 0);
   const sentences = [`Juno ran on Node.js ${node.slice(1)}, with the signature engine \`${engine}\`.`];
   if (syncMs !== undefined)
@@ -171,6 +175,7 @@ function conditionSentences(file: RunFile): string[] {
     ...sentences,
     `The nodes had the layout ${new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts)}.`,
     `The clusters had a \`timeoutScale\` of ${scale}.`,
+    ...(delays.some((ms) => ms !== usualBatchDelayMs) ? [`Their batch delay was ${rangeOf(delays)} ms.`] : []),
     ...(isReported ? [] : [leaders]),
   ];
 }
