@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -68,11 +69,12 @@ test.serial("each neighbour checks a forged command itself, and refuses it", asy
   const { pid } = startShared(cluster, all).child;
   await cluster.leader();
   if (process.platform === "linux") {
-    const names = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/comm`, "utf8"));
-    t.deepEqual(
-      names.filter((name) => name.includes("/actors")),
-      ["node0+/actors\n"],
-    );
+    // A thread may end meanwhile, and a new one has its parent's name for a moment.
+    const nameOf = (id: string) => readFile(`/proc/${pid}/task/${id}/comm`, "utf8").catch(() => "");
+    await eventually("exactly one thread of actors", async () => {
+      const names = await Promise.all(readdirSync(`/proc/${pid}/task`).map(nameOf));
+      return names.filter((name) => name.includes("/actors")).length === 1 || undefined;
+    });
   }
   const raw = await openRawClient(cluster, 0);
   await raw.close();
