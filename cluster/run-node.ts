@@ -135,7 +135,8 @@ export async function runNodeOn(
   process.on("SIGUSR2", report);
   const note = async (): Promise<NodeStatus> => {
     const now = await running.status("brief");
-    noteReached(config.node.key, now.durable);
+    // An old store may have entered a later term, and a note of that would refuse the newest store.
+    if (oldStoreReason(config.node.data) === undefined) noteReached(config.node.key, now.durable);
     return now;
   };
   const watching = watchActors(running, logger);

@@ -47,6 +47,7 @@ test("a node that goes on from an old backup of its store ends, says why, and st
   const code = await eventually("the end of the node", () => Promise.race([exited, wait()]));
   t.is(code, 1);
   t.regex(cluster.processes[2]?.output ?? "", /the store is older than what this node has signed: peers have its /);
+  t.false(existsSync(reachedFile(join(layout.dir, "node2/key.pem"))), "the old store's progress must not count");
 
   // No peer runs that could show the proof again.
   for (const node of [0, 1]) await cluster.end(node, "SIGTERM");
@@ -69,11 +70,11 @@ test("a node that goes on from an old backup of its store ends, says why, and st
   // This restore leaves the marker in the folder.
   for (const end of ["", "-wal", "-shm"]) rmSync(join(data, `ledger.sqlite${end}`), { force: true });
   cpSync(newest, data, { recursive: true });
-  cluster.start(2, oneThread);
-  await eventually(
-    "the return",
-    async () => ((await cluster.status(2))?.appliedIndex ?? 0) >= without.index || undefined,
-  );
+  const restored = cluster.start(2, oneThread);
+  await eventually("the return", async () => {
+    if (restored.child.exitCode !== null) throw new Error(restored.output);
+    return ((await cluster.status(2))?.appliedIndex ?? 0) >= without.index || undefined;
+  });
   t.false(existsSync(join(data, "old-store")));
   t.is((await juno("status")).code, 0);
 });
