@@ -9,7 +9,7 @@ const titles: Readonly<Record<string, string>> = {
   open: "requests in flight",
   batch: "commands in a client's batch",
   delay: "delay of each link, ms one way",
-  down: "stopped followers",
+  down: "members down",
   payload: "payload of a command, bytes",
 };
 /** Values that span this factor get a logarithmic axis. */
