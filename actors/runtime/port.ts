@@ -24,10 +24,6 @@ export type Port = {
   readonly close: () => void;
 };
 
-/**
- * Node emits up to a thousand messages of a port in a row, including those that arrive meanwhile. An actor that handled them there would
- * starve its timers and files, so they are only queued, and `defer` schedules the work.
- */
 export function threadPort(port: MessagePort, defer: Defer = runSoon): Port {
   const inbox = createInbox(defer);
   return {
@@ -38,18 +34,34 @@ export function threadPort(port: MessagePort, defer: Defer = runSoon): Port {
       const parcel: Parcel | Uint8Array | undefined = inbox.parcels.shift() ?? receiveMessageOnPort(port)?.message;
       return parcel && unpacked(parcel);
     },
-    onParcel: (listener) => {
-      inbox.listener = listener;
-      port.on("message", (parcel: Parcel | Uint8Array) => {
-        inbox.parcels.push(unpacked(parcel));
-        wake(inbox);
-      });
-    },
+    onParcel: (listener) => listen(port, inbox, listener),
     close: () => {
       inbox.parcels = [];
       port.close();
     },
   };
+}
+
+/** After so much work on a port's parcels, the event loop gets a turn. Deferring each parcel would slow a single command by a tenth. */
+const unbrokenMsMax = 5;
+
+/**
+ * Node emits up to a thousand messages of a port in a row, including those that arrive meanwhile. An actor that handled all of them there
+ * would starve its timers and files, so a busy one gets them through its inbox.
+ */
+function listen(port: MessagePort, inbox: Inbox, listener: (parcel: Parcel) => void): void {
+  let unbrokenMs = 0;
+  const handle = (parcel: Parcel, earlierMs: number): void => {
+    const startedAt = performance.now();
+    listener(parcel);
+    unbrokenMs = earlierMs + performance.now() - startedAt;
+  };
+  inbox.listener = (parcel) => handle(parcel, 0);
+  port.on("message", (parcel: Parcel | Uint8Array) => {
+    if (unbrokenMs < unbrokenMsMax && !inbox.due) return handle(unpacked(parcel), unbrokenMs);
+    inbox.parcels.push(unpacked(parcel));
+    wake(inbox);
+  });
 }
 
 function unpacked(parcel: Parcel | Uint8Array): Parcel {

@@ -387,6 +387,7 @@ for (const defer of [runSoon, runSlow]) {
       behaviour: {
         receive: () => {
           if (++handled < 5) port2.postMessage({ mails: [numbered(handled).mail] });
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
           setImmediate(() => handledAtTurns.push(handled));
           return [];
         },
@@ -396,6 +397,7 @@ for (const defer of [runSoon, runSlow]) {
     t.teardown(() => shell.close());
     port2.postMessage({ mails: [numbered(0).mail] });
     await until(() => handledAtTurns.length === 5);
-    t.deepEqual(handledAtTurns, [1, 2, 3, 4, 5]);
+    // The first batch is handled on arrival, so it may share its turn with the second.
+    t.deepEqual(handledAtTurns.slice(1), [2, 3, 4, 5]);
   });
 }
