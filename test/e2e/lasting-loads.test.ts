@@ -23,8 +23,8 @@ import { makeLaterNode, must } from "./member-changes.ts";
 import { type Load, ledgerTime, loads, prepare } from "./saturating-loads.ts";
 
 const longMs = 1000 * Number(process.env.TEST_LOAD_SECONDS ?? 0);
-/** The most time in which everything must advance, on a loaded machine. */
-const patienceMs = 150_000;
+/** The validator's processor time in which everything must advance. Checkpoints fall due by work, not by the clock. */
+const patienceMs = 120_000;
 const nodes = [0, 1];
 
 async function startPair(t: ExecutionContext, load: Load): Promise<TestCluster> {
@@ -75,14 +75,14 @@ async function probe(t: ExecutionContext, cluster: TestCluster, client: JunoClie
 async function untilAllAdvance(t: ExecutionContext, next: () => Promise<Sample>): Promise<Sample[]> {
   const first = await next();
   const samples = [first];
-  const endAt = performance.now() + patienceMs;
+  const endAt = first.statuses[0].cpuMs + patienceMs;
   for (;;) {
     await sleep(500);
     const sample = await next();
     samples.push(sample);
     const standing = Object.keys(first.marks).filter((name) => !(sample.marks[name] > first.marks[name]));
     if (standing.length === 0) return samples;
-    t.true(performance.now() < endAt, `these do not advance: ${standing.join(", ")}`);
+    t.true(sample.statuses[0].cpuMs < endAt, `these do not advance: ${standing.join(", ")}`);
   }
 }
 
