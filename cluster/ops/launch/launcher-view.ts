@@ -152,10 +152,13 @@ function summariser(): (watched: readonly Watched[]) => Summary {
     const rate = isStopped ? 0 : (currentRate(commits, time) ?? 0);
     const commit = Math.max(commits?.index ?? 0, ...up.map(({ commitIndex }) => commitIndex));
     const led = leader === undefined ? "no leader" : `leader ${printable(leader.name)}, term ${leader.term}`;
+    const starting = up.filter((status) => status.starting !== undefined).length;
     const answering = `${up.length} of ${watched.length} nodes answer${busy === 0 ? "" : `, ${busy} busy`}`;
     return {
       // Until the first election, it is normal to have no leader.
-      roster: hasElected ? `${answering}, ${led}` : `starting: ${answering} so far`,
+      roster: hasElected
+        ? `${answering}${starting === 0 ? "" : `, ${starting} starting`}, ${led}`
+        : `starting: ${answering} so far`,
       numbers: `commit index ${commit}, ${rate.toFixed(0)} commands/s`,
     };
   };
