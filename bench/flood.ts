@@ -15,20 +15,12 @@ import { sweepSettings, variantsOf } from "./harness/sweep.ts";
 import { estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { electionsIn, peakMemoryMiB, type Sample } from "./harness/watch-nodes.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
-import {
-  barPanel,
-  type Panel,
-  type Picture,
-  type Point,
-  picture,
-  pointsOf,
-  samplePoints,
-  singlePanel,
-} from "./report/charts.ts";
+import { barPanel, type Panel, type Picture, picture, pointsOf, samplePoints, singlePanel } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { withSameNames } from "./report/same-names.ts";
 import { labelled, ofMetric, type Row, variantTitle } from "./report/series.ts";
+import { smoothRates } from "./report/smooth-rates.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
 
 export type FloodFlags = CommonFlags &
@@ -279,7 +271,7 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
       setup,
       { question: title, load: loadTitle(settings) },
       [
-        { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: overLastSecond(mark.points) })) },
+        { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: smoothRates(mark.points) })) },
         panel("Batch size of the leader", "batch size", "commands"),
         shownQueues,
         panel("Memory (last run)", "memory", "MiB"),
@@ -288,16 +280,6 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
       2,
     ),
   ];
-}
-
-/** A sample often has one batch more or less than the next, which says nothing about the rate. */
-function overLastSecond(points: readonly Point[]): Point[] {
-  return points.map((point) => {
-    const near = points.filter(
-      ({ series, x }) => series === point.series && x <= point.x && Number(x) > Number(point.x) - 1,
-    );
-    return { ...point, y: near.reduce((sum, { y }) => sum + y, 0) / near.length };
-  });
 }
 
 /** More lines are hard to distinguish; the CSV has them all. */
