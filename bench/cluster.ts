@@ -29,7 +29,8 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
-import { boundNotes, latencyNotes, latencyTable } from "./latency/rate-table.ts";
+import { boundNotes } from "./latency/rate-bounds.ts";
+import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
 import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import { figureLines } from "./report/result-table.ts";
@@ -208,7 +209,9 @@ async function measurePlan(
   const notes = [
     "processor, cores and version are those of the clients' machine.",
     "the warm-up is short, since its commands stay in the ledger: nodes that have just started are still cold.",
-    ...(steady ? [...latencyNotes(rows, ["library"]), ...boundNotes(new Map([["", p99MsMax]]), steady.seconds)] : []),
+    ...(steady
+      ? [...latencyNotes(rows, ["library"]), ...boundNotes([{ label: "", p99MsMax, seconds: steady.seconds }])]
+      : []),
     ...generatorNotes(rows),
   ];
   return {

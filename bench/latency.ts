@@ -23,22 +23,15 @@ import {
 } from "./harness/measure-flood.ts";
 import { type Observed, observe } from "./harness/observe.ts";
 import { type KindFigures, mixedKindsOf } from "./harness/request-kinds.ts";
-import { answeredPartMin, isSaturated } from "./harness/saturation.ts";
+import { isSaturated, offeredSeconds } from "./harness/saturation.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { p99MsMaxOf, sweepSettings, type Use, variantsOf } from "./harness/sweep.ts";
+import { p99MsMaxOf, sweepSettings, type Use, type Variant, variantsOf } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "./harness/take-turns.ts";
 import { at, settingsOf } from "./harness/workloads.ts";
 import { isLowerBound } from "./latency/lower-bounds.ts";
+import { type Bound, boundNotes, boundSettings } from "./latency/rate-bounds.ts";
 import { latencyPictures } from "./latency/rate-pictures.ts";
-import {
-  boundNotes,
-  lateMetric,
-  latencyNotes,
-  latencyTable,
-  seriesName,
-  titles,
-  unansweredMetric,
-} from "./latency/rate-table.ts";
+import { lateMetric, latencyNotes, latencyTable, seriesName, titles, unansweredMetric } from "./latency/rate-table.ts";
 import { stageMetric, stagesOf } from "./latency/stages.ts";
 import type { Measured } from "./report/run-file.ts";
 import { labelled, type Row } from "./report/series.ts";
@@ -137,18 +130,22 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const { warmUp } = extentsOf({ ...flags, ...sizes });
   // The gateway applies every command, so the library is measured on a cluster without one.
   const groups = [via.filter((name) => name === "library"), overHttp].filter(({ length }) => length > 0);
+  const boundOf = (variant: Variant): Bound => {
+    const p99MsMax = p99MsMaxOf(variant, session);
+    return { label: variant.label, p99MsMax, seconds: offeredSeconds(sizes.seconds, p99MsMax) };
+  };
   const entrants = variants.flatMap((variant) =>
     groups.map((ways) =>
       entrantOf(
         { variant, use: { ...flags, workload } },
         ways,
-        sizes,
+        { ...sizes, seconds: boundOf(variant).seconds },
         { rows, samples, label: variant.label, hasStages: workload.name !== "balances" },
         session,
       ),
     ),
   );
-  const bounds = new Map(variants.map((variant) => [variant.label, p99MsMaxOf(variant, session)]));
+  const bounds = variants.map(boundOf);
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags, variants),
@@ -157,13 +154,12 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     ...(warmUp === "steady" ? { warmUpSecondsMax } : { floodWarmUpSeconds: warmUp.seconds ?? 0 }),
     warmUpSeconds,
     drainSeconds,
-    answeredPartMin,
-    p99MsMax: Math.max(...bounds.values()),
+    ...boundSettings(bounds),
   };
   const turns = { entrants, runs: sizes.runs, warmUp };
   session.plan(settings, estimatedSeconds(turns, session));
   await takeTurns(turns, session);
-  const notes = [...latencyNotes(rows, via), ...boundNotes(bounds, sizes.seconds)];
+  const notes = [...latencyNotes(rows, via), ...boundNotes(bounds)];
   return { settings, rows, samples, errors: [], notes };
 }
 

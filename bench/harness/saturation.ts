@@ -3,9 +3,9 @@ import type { Regions } from "../regions/regions.ts";
 import { type Steady, settledPart, type Tally } from "./generator.ts";
 
 /** Where rounds are short, a rate saturates the cluster when less than this part of it is answered while it is offered ... */
-export const answeredPartMin = 0.95;
+const answeredPartMin = 0.95;
 /** ... or when one command in a hundred waits longer. */
-export const usualP99MsMax = 1000;
+const usualP99MsMax = 1000;
 
 /** A command waits for the batch before it and then for its own. The bound allows twice that. */
 const roundsInBound = 4;
@@ -22,6 +22,11 @@ export function p99MsMaxIn(regions: Regions | undefined, slowdown = 1): number {
 export function answeredPartMinOf(seconds: number, p99MsMax: number): number {
   const longerRoundMs = (p99MsMax - usualP99MsMax) / roundsInBound;
   return answeredPartMin / (1 + longerRoundMs / (1000 * seconds * (1 - settledPart)));
+}
+
+/** The time for which a rate is offered. With long rounds it is more than `asked`, so that answers flow before they are counted. */
+export function offeredSeconds(asked: number, p99MsMax: number): number {
+  return Math.max(asked, Math.floor((p99MsMax - usualP99MsMax) / 1000 / settledPart));
 }
 
 export function isSaturated(

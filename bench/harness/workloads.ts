@@ -169,8 +169,11 @@ export function loadTitle(settings: Settings): string {
 }
 
 /** Such as `3 runs of 10 s`. */
-export function runsTitle({ runs = 1, seconds, commands }: Settings): string {
-  const extent = [seconds && `${seconds} s`, commands && `${commands.toLocaleString("en")} commands`]
+export function runsTitle({ runs = 1, seconds, secondsMax, commands }: Settings): string {
+  const extent = [
+    seconds && `${seconds}${secondsMax ? ` to ${secondsMax}` : ""} s`,
+    commands && `${commands.toLocaleString("en")} commands`,
+  ]
     .filter(Boolean)
     .join(" or ");
   return `${runs} ${runs === 1 ? "run" : "runs"}${extent && ` of ${extent}`}`;

@@ -7,6 +7,9 @@ import { isLowerBound, isMedianLowerBound } from "./lower-bounds.ts";
 import { type Line, linesOf, seriesName, variantOf } from "./rate-table.ts";
 import { stagePictures } from "./stage-report.ts";
 
+const hollowText = "hollow: overloaded";
+const logTicks = [1, 3, 10, 30, 100, 300, 1000, 3000, 10_000, 30_000, 100_000];
+
 export function latencyPictures(file: RunFile): Picture[] {
   const { benchmark, setup, settings, summary } = file;
   const [latencies, answered] = [ofMetric(summary, "latency"), ofMetric(summary, "answered")];
@@ -26,13 +29,16 @@ export function latencyPictures(file: RunFile): Picture[] {
           order: Number(x),
         })),
     );
+    const hasSeveral = new Set(points.map(({ series }) => series)).size > 1;
+    // Among several curves, labels would cover each other.
+    const key = hasSeveral && points.some(({ isOverloaded }) => isOverloaded) ? ` (${hollowText})` : "";
     // A large cluster's whole curve would lie at the left edge of a linear axis.
     const isLog = Array.isArray(settings.nodes) && points.every(({ x }) => x > 0);
     return {
       title,
-      x: { title: "answered, commands/s", ...(isLog && { scale: "log" }) },
+      x: { title: `answered, commands/s${key}`, ...(isLog && { scale: "log", values: logTicks }) },
       y,
-      marks: marksOf(points, true),
+      marks: marksOf(points, true, !hasSeveral),
     };
   };
   const percentiles: Panel = {
@@ -89,13 +95,13 @@ function pointOf(latency: Summary, unanswered: Summary | undefined, isOverloaded
   };
 }
 
-function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"] {
+function marksOf(points: readonly LatencyPoint[], dots: boolean, hasLabels = true): Panel["marks"] {
   const bounds = points.filter(({ isBound }) => isBound).map(({ x, y }) => ({ series: "at least", x, y }));
   const overloaded = points.filter(({ isOverloaded }) => isOverloaded);
   const remarks = [
     { kind: "hollow", points: overloaded },
     { kind: "label", align: "left", points: bounds },
-    { kind: "label", align: "right", points: overloadLabels(overloaded) },
+    { kind: "label", align: "right", points: hasLabels ? overloadLabels(overloaded) : [] },
   ] as const;
   return [{ kind: "line", dots, points }, ...remarks.filter((mark) => mark.points.length > 0)];
 }
@@ -104,7 +110,7 @@ function marksOf(points: readonly LatencyPoint[], dots: boolean): Panel["marks"]
 function overloadLabels(overloaded: readonly Point[]): Point[] {
   return [...Map.groupBy(overloaded, ({ series }) => series).values()].map((points) => {
     const { x, y } = points.reduce((leftmost, point) => (point.x < leftmost.x ? point : leftmost));
-    return { series: "hollow: overloaded", x, y };
+    return { series: hollowText, x, y };
   });
 }
 

@@ -1,6 +1,5 @@
 /** The table of latencies by offered rate, and its notes. */
 import type { Via } from "../harness/flags.ts";
-import { answeredPartMinOf } from "../harness/saturation.ts";
 import { shownWithSpread } from "../report/result-table.ts";
 import { ofMetric, type Row, type Summary, summarize } from "../report/series.ts";
 import { doubtsOf, shownLatency } from "./lower-bounds.ts";
@@ -75,16 +74,6 @@ export function latencyTable(summary: readonly Summary[]): string[][] {
     ...lines,
     ...(stages.length > 0 ? [[], ...stages] : []),
   ];
-}
-
-/** Says what "sustained" means. `bounds` has the highest p99 of each variant, by its label. */
-export function boundNotes(bounds: ReadonlyMap<string, number>, seconds: number): string[] {
-  const groups = Map.groupBy(bounds, ([, ms]) => ms);
-  return [...groups].map(([ms, variants]) => {
-    const where = groups.size > 1 ? `${variants.map(([label]) => label).join("; ")}: ` : "";
-    const percent = Math.round(100 * answeredPartMinOf(seconds, ms));
-    return `${where}a rate is sustained if its p99 is at most ${ms.toLocaleString("en")} ms, and ${percent} % of it is answered while it is offered.`;
-  });
 }
 
 export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {

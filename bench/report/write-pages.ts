@@ -195,7 +195,11 @@ function notesOn({ benchmark, settings, errors }: RunFile): string[] {
       ? []
       : [`The load was ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(isTimed ? [`Each measurement lasted ${settings.seconds} seconds${longer}.`] : []),
+    ...(isTimed
+      ? [
+          `Each measurement lasted ${[settings.seconds, settings.secondsMax].filter(Boolean).join(" to ")} seconds${longer}.`,
+        ]
+      : []),
     ...warningsOn({ settings, errors }),
   ];
 }

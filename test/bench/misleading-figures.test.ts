@@ -4,14 +4,16 @@ import test from "ava";
 import { readRun, renderComparison } from "../../bench/compare.ts";
 import { floodBenchmark } from "../../bench/flood.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { offeredSeconds } from "../../bench/harness/saturation.ts";
 import { p99MsMaxOf } from "../../bench/harness/sweep.ts";
 import { at } from "../../bench/harness/workloads.ts";
-import { boundNotes } from "../../bench/latency/rate-table.ts";
+import { boundNotes, boundSettings } from "../../bench/latency/rate-bounds.ts";
 import { jointPicture } from "../../bench/plot.ts";
 import { recoveryBenchmark, recoveryOf } from "../../bench/recovery.ts";
 import { headingOf } from "../../bench/report/charts.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { warningsOf } from "../../bench/report/findings.ts";
+import { smoothRates } from "../../bench/report/smooth-rates.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { sampleRun } from "./sample-run.ts";
@@ -133,8 +135,22 @@ test("the memory of nodes and of shared processes is drawn and compared as one f
 test("a latency run names the bound of each variant", (t) => {
   const distant = p99MsMaxOf({ label: "", nodes: 4, set: [], delay: 200 }, {});
   const large = p99MsMaxOf({ label: "", nodes: 32, set: [], processes: 1 }, {});
-  t.deepEqual(boundNotes(new Map(Object.entries({ distant, large })), 10), [
-    "distant: a rate is sustained if its p99 is at most 2,000 ms, and 92 % of it is answered while it is offered.",
-    "large: a rate is sustained if its p99 is at most 4,000 ms, and 86 % of it is answered while it is offered.",
+  const bounds = Object.entries({ distant, large }).map(([label, p99MsMax]) => ({
+    label,
+    p99MsMax,
+    seconds: offeredSeconds(10, p99MsMax),
+  }));
+  t.deepEqual(boundSettings(bounds), { seconds: 10, secondsMax: 12, answeredPartMin: 0.877, p99MsMax: 4000 });
+  t.deepEqual(boundNotes(bounds), [
+    "distant: a rate is sustained if its p99 is at most 2,000 ms, and 92 % of it is answered during its 10 s.",
+    "large: a rate is sustained if its p99 is at most 4,000 ms, and 88 % of it is answered during its 12 s.",
   ]);
+});
+
+test("a flood's picture shows long rounds as a steady rate, and a stall as zero", (t) => {
+  const drawn = (rateAt: (sample: number) => number) =>
+    smoothRates(Array.from({ length: 60 }, (_, i) => ({ series: "", x: i / 2, y: rateAt(i) }))).map(({ y }) => y);
+  for (const samples of [1, 2, 3, 5, 8])
+    t.deepEqual(new Set(drawn((i) => (i % samples === 0 ? 400 * samples : 0)).slice(16)), new Set([400]));
+  t.is(drawn((i) => (i >= 30 && i < 34 ? 0 : 400))[32], 0);
 });
