@@ -5,9 +5,13 @@ import type { Point } from "./charts.ts";
 export function smoothRates(points: readonly Point[]): Point[] {
   return [...Map.groupBy(points, ({ series }) => series).values()].flatMap((line) => {
     const seconds = Math.max(1, 2 * roundSecondsOf(line));
+    // The last sample may cover only a moment.
+    const spans = line.map(({ x, y }, i) => ({ x, y, length: Number(x) - Number(line[i - 1]?.x ?? 0) }));
     return line.map((point) => {
-      const near = line.filter(({ x }) => x <= point.x && Number(x) > Number(point.x) - seconds);
-      return { ...point, y: near.reduce((sum, { y }) => sum + y, 0) / near.length };
+      const near = spans.filter(({ x }) => x <= point.x && Number(x) > Number(point.x) - seconds);
+      const covered = near.reduce((sum, { length }) => sum + length, 0);
+      const answers = near.reduce((sum, { y, length }) => sum + y * length, 0);
+      return covered > 0 ? { ...point, y: answers / covered } : point;
     });
   });
 }

@@ -153,4 +153,9 @@ test("a flood's picture shows long rounds as a steady rate, and a stall as zero"
   for (const samples of [1, 2, 3, 5, 8])
     t.deepEqual(new Set(drawn((i) => (i % samples === 0 ? 400 * samples : 0)).slice(16)), new Set([400]));
   t.is(drawn((i) => (i >= 30 && i < 34 ? 0 : 400))[32], 0);
+  const endsEarly = [
+    { x: 0.875, y: 100 },
+    { x: 1, y: 900 },
+  ];
+  t.is(smoothRates(endsEarly).at(-1)?.y, 200);
 });
