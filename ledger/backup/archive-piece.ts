@@ -11,12 +11,14 @@ export const archiveBytesMax: number = 64 * mebibyte;
 const reserveBytesMax = 1024 * mebibyte;
 /** Allows for a file's half-empty pages and its certificates. */
 const fileFactor = 2;
+/** One may wait for agreement while a second is hashed and a third is written. */
+const checkpointsUnderWayMax = 3;
 
-/** The bytes that archives may still take in a folder. The store's own disk also keeps room for two more checkpoints. */
+/** The bytes that archives may still take in a folder. The store's own disk also keeps room for the checkpoints under way. */
 export function roomForArchives(folder: string, store: string): number {
   const { bavail, blocks, bsize } = statfsSync(folder);
   const checkpoint = statSync(join(dirname(store), "checkpoint"), { throwIfNoEntry: false });
-  const forCheckpoints = checkpoint?.dev === statSync(folder).dev ? 2 * checkpoint.size : 0;
+  const forCheckpoints = checkpoint?.dev === statSync(folder).dev ? checkpointsUnderWayMax * checkpoint.size : 0;
   return bavail * bsize - Math.min(reserveBytesMax, (blocks * bsize) / 10) - forCheckpoints;
 }
 

@@ -1,12 +1,12 @@
 /** Old entries go to archives, and then leave the store. */
-import { readdirSync, renameSync, statSync } from "node:fs";
+import { readdirSync, renameSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { audit } from "../../ledger/audit/audit.ts";
 import { auditFiles } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
 import { archiveLog } from "../../ledger/backup/archive.ts";
-import { endOfPiece } from "../../ledger/backup/archive-piece.ts";
+import { endOfPiece, roomForArchives } from "../../ledger/backup/archive-piece.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import type { Segment } from "../../wire/entries.ts";
@@ -129,6 +129,17 @@ test("archives come in bounded pieces, in another folder, and pass the audit wit
   t.true(files.length >= 4);
   t.is(readdirSync(options.folder).length, files.length);
   t.true(auditOf(...files, file).ok);
+});
+
+test("archives leave room for the three checkpoints that may be under way", (t) => {
+  const folder = folderFor(t);
+  const room = () => roomForArchives(folder, join(folder, "ledger.sqlite"));
+  const before = room();
+  // A sparse file, much larger than what other tests write meanwhile.
+  const size = 2 ** 34;
+  writeFileSync(join(folder, "checkpoint"), "");
+  truncateSync(join(folder, "checkpoint"), size);
+  t.is(Math.round((before - room()) / size), 3);
 });
 
 test("an archive shrinks to the room on its disk, and none is begun without room", (t) => {
