@@ -168,23 +168,25 @@ test("a peer of the wrong protocol gets no frame", async (t) => {
 });
 
 test("a frame cut off by a broken connection starts afresh on the next one", async (t) => {
-  const large = Buffer.alloc(4_000_000, "L");
-  let again = Buffer.alloc(0);
+  // A frame that fits into the kernel's buffers counts as sent. Linux lets them grow to 4 MiB for sending and 32 MiB for receiving.
+  const large = Buffer.alloc(48_000_000, "L");
+  const again: Buffer[] = [];
   const at = await rawServer(t, (socket, count) => {
     socket.write(encodeHello("pull"));
     let seen = 0;
     socket.on("data", (chunk: Buffer) => {
       seen += chunk.length;
       if (count === 1 && seen > 500_000) socket.destroy();
-      if (count === 2) again = Buffer.concat([again, chunk]);
+      if (count === 2) again.push(chunk);
     });
   });
-  const dialer = link(t, at);
+  const dialer = link(t, at, { limits: { ...limits, queueBytesMax: 2 * large.length } });
   dialer.send(large);
   send(dialer, "after");
   const expected = Buffer.concat([encodeHello("push"), framed(large), framed("after")]);
-  await waitUntil("all came on the second connection", () => again.length >= expected.length);
-  t.true(again.equals(expected));
+  const received = () => again.reduce((sum, chunk) => sum + chunk.length, 0);
+  await waitUntil("all came on the second connection", () => received() >= expected.length);
+  t.true(Buffer.concat(again).equals(expected));
   t.like(dialer.stats(), { reconnects: 1, sent: 2, dropped: 0 });
 });
 
