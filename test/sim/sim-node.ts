@@ -117,6 +117,7 @@ type TimingOrSize =
   | "heartbeatTicks"
   | "electionTimeoutTicksMin"
   | "electionTimeoutTicksMax"
+  | "firstLeaderTicks"
   | "candidateDelayTicks"
   | "fairnessTimeoutTicks"
   | "applierBytesMax"

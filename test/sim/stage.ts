@@ -259,6 +259,7 @@ function coreOf(options: Options): Surroundings["core"] {
     heartbeatTicks: options.heartbeatTicks,
     electionTimeoutTicksMin: options.electionTicksMin,
     electionTimeoutTicksMax: options.electionTicksMax,
+    firstLeaderTicks: 3 * options.heartbeatTicks,
     candidateDelayTicks: options.candidateDelayTicks,
     fairnessTimeoutTicks: options.fairnessTicks,
     windowBatches: options.windowBatches,
