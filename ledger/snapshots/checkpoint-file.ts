@@ -79,11 +79,15 @@ export function createCheckpointWriter(path: string, format: number, index: numb
   }
 
   /** Writes the waiting blocks together, since a busy thread starts only one operation between two batches. */
-  function writeBlocks(file: FileHandle): Promise<void> {
+  async function writeBlocks(file: FileHandle): Promise<void> {
     const next = blocks.splice(0, waitingBlocksMax);
-    const bytes = (next.length === 1 && next[0]) || Buffer.concat(next);
-    size += bytes.length;
-    return writeAll(file, bytes, size - bytes.length);
+    const writtenTo = size + (await file.writev(next, size)).bytesWritten;
+    for (const block of next) {
+      // A write may be short, as on a full disk. Writing the rest then reports the cause.
+      const done = Math.max(0, writtenTo - size);
+      await writeAll(file, block.subarray(done), size + done);
+      size += block.length;
+    }
   }
 
   function flush(): void {
