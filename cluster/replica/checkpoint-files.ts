@@ -137,7 +137,10 @@ function finish(files: Files, ended: Held, head: Uint8Array): void {
     (error) => {
       if (!files.held.includes(ended)) return;
       drop(files, (held) => held === ended);
-      files.warn(`the state at index ${index} is not compared: ${because(error)}`);
+      files.warn(
+        `the state at index ${index} is not compared: ${because(error)}; check the data folder's disk, since the log ` +
+          "is not pruned until a checkpoint can be written",
+      );
     },
   );
 }
