@@ -12,6 +12,7 @@ import { parseArgs } from "node:util";
 import { noiseEveryMs } from "../../bench/faults/client-faults.ts";
 import type { RawClient } from "../../bench/faults/raw-client.ts";
 import type { JunoClient } from "../../client/client.ts";
+import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
 import { makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
 import { type Figures, judgeSpeed } from "./judge-speed.ts";
@@ -32,7 +33,13 @@ const inFlight = 256;
 const nodes = [0, 1, 2, 3];
 
 /** In a checkout, each further thread of `spread` has its own type stripper and code. */
-const megabytesMax = (layout: string): number => (layout === "spread" ? 700 : 400);
+const megabytesMax = (layout: string): number => (layout === "spread" ? 650 : 400);
+
+/** The many threads of `spread` share glibc's arenas, as under `juno up`. Otherwise memory that one thread frees serves no other. */
+const environmentOf = (layout: string): Record<string, string> => ({
+  ...(layout === "spread" && nodeEnvironment),
+  JUNO_THREADS_LAYOUT: layout,
+});
 
 /** Keeps transfers in flight until the client closes. The returned list grows by the time of each answer. */
 async function startFlood(client: JunoClient): Promise<readonly number[]> {
@@ -100,7 +107,7 @@ async function runFault(fault: Fault, layout: string): Promise<Result> {
   const faultFileOf = (node: number): string => join(cluster.layout.dir, `faulty-${node}`);
   const broken = { NODE_OPTIONS: `--import=${new URL("broken-rules.ts", import.meta.url)}`, JUNO_BROKEN_RULES: name };
   for (const node of nodes)
-    cluster.start(node, { JUNO_THREADS_LAYOUT: layout, JUNO_FAULT_FILE: faultFileOf(node), ...(faulty && broken) });
+    cluster.start(node, { ...environmentOf(layout), JUNO_FAULT_FILE: faultFileOf(node), ...(faulty && broken) });
   await cluster.leader();
   const client = stack.use(await cluster.client(0));
   const openRaw = async (number: number): Promise<RawClient> =>
