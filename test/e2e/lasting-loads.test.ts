@@ -24,7 +24,7 @@ import { type Load, ledgerTime, loads, prepare } from "./saturating-loads.ts";
 
 const longMs = 1000 * Number(process.env.TEST_LOAD_SECONDS ?? 0);
 /** The validator's processor time in which everything must advance. Checkpoints fall due by work, not by the clock. */
-const patienceMs = 120_000;
+const patienceMs = Math.max(120_000, 2 * longMs);
 const nodes = [0, 1];
 
 async function startPair(t: ExecutionContext, load: Load): Promise<TestCluster> {
@@ -102,7 +102,7 @@ function checkLongRun(t: ExecutionContext, samples: readonly Sample[], node: num
   t.true(peaks[4] <= 1.25 * Math.max(...peaks.slice(0, 3)), "memory levels off");
 }
 
-for (const load of loads) {
+for (const load of loads.filter(({ isLong }) => longMs > 0 || !isLong)) {
   test.serial(
     `under ${load.name}, probes answer, checkpoints, pruning and time advance, and SIGTERM stops`,
     async (t) => {

@@ -12,6 +12,8 @@ export type Load = {
   readonly stateMegabytes?: number;
   /** Brings checkpoints close enough for a short run. Without it, gas does. */
   readonly checkpointEntries?: number;
+  /** Its checkpoints are minutes apart, so only the long form runs it. */
+  readonly isLong?: boolean;
   /** So many rounds are in flight. */
   readonly open: number;
   readonly round: (client: JunoClient) => Promise<unknown>;
@@ -47,6 +49,8 @@ async function accepted(answer: Promise<{ readonly outcome: Uint8Array }>): Prom
 }
 
 const spin = (client: JunoClient): Promise<unknown> => client.send(call("spin", 1_000_000));
+const fetchLarge = (client: JunoClient): Promise<unknown> =>
+  Promise.all(client.sendMany(Array(4).fill(call("large", 1_000_000, kilobyte))).map(accepted));
 
 export const loads: readonly Load[] = [
   {
@@ -57,13 +61,13 @@ export const loads: readonly Load[] = [
   },
   { name: "expensive calls on 5 MB", stateMegabytes: 5, open: 32, round: spin },
   { name: "expensive calls on 50 MB", stateMegabytes: 50, open: 32, round: spin },
+  { name: "large results alone", isLong: true, open: 16, round: fetchLarge },
   {
-    name: "large results",
+    name: "large results between expensive calls",
     checkpointEntries: 500,
     open: 16,
     // Kept results make the state large, so that further checkpoints are over 100,000 entries apart unless gas is used.
-    round: (client) =>
-      Promise.all([spin(client), ...client.sendMany(Array(4).fill(call("large", 1_000_000, kilobyte))).map(accepted)]),
+    round: (client) => Promise.all([spin(client), fetchLarge(client)]),
   },
   { name: "queries", checkpointEntries: 100, open: 16, round: (client) => accepted(client.query("load\nwork(20)")) },
   {
