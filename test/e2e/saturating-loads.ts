@@ -12,7 +12,7 @@ export type Load = {
   readonly stateMegabytes?: number;
   /** Brings checkpoints close enough for a short run. Without it, gas does. */
   readonly checkpointEntries?: number;
-  /** Its checkpoints are minutes apart, so only the long form runs it. */
+  /** Its checkpoints are far apart, so only the long form runs it. */
   readonly isLong?: boolean;
   /** So many rounds are in flight. */
   readonly open: number;
@@ -66,7 +66,7 @@ export const loads: readonly Load[] = [
     name: "large results between expensive calls",
     checkpointEntries: 500,
     open: 16,
-    // Kept results make the state large, so that further checkpoints are over 100,000 entries apart unless gas is used.
+    // Kept results can make the state large, so that further checkpoints are over 100,000 entries apart unless gas is used.
     round: (client) => Promise.all([spin(client), fetchLarge(client)]),
   },
   { name: "queries", checkpointEntries: 100, open: 16, round: (client) => accepted(client.query("load\nwork(20)")) },
