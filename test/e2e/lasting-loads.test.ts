@@ -24,7 +24,7 @@ import { type Load, ledgerTime, loads, prepare } from "./saturating-loads.ts";
 
 const longMs = 1000 * Number(process.env.TEST_LOAD_SECONDS ?? 0);
 /** The validator's processor time in which everything must advance. Checkpoints fall due by work, not by the clock. */
-const patienceMs = Math.max(120_000, 2 * longMs);
+const patienceMs = 120_000;
 const nodes = [0, 1];
 
 async function startPair(t: ExecutionContext, load: Load): Promise<TestCluster> {
