@@ -32,6 +32,8 @@ export type AllFlags = CommonFlags & { readonly against?: string; readonly only?
 const seconds = 3;
 /** The fewest whose median ignores one disturbed run. */
 const runs = 3;
+/** Eight slices. A shared processor can stay slow for seconds, so with two slices a speed-up may be far above the ideal. */
+const speedUpSeconds = 12;
 
 /** `recovery` covers a leader that only stops. */
 const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
@@ -136,7 +138,11 @@ function partsOf(
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
     cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
-    spread: part(spreadBenchmark, { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread }),
+    spread: part(
+      spreadBenchmark,
+      { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread },
+      { seconds: speedUpSeconds },
+    ),
     throughput: mayShare
       ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] })
       : part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] }),
