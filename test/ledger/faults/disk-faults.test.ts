@@ -21,6 +21,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 import { archiveLog } from "../../../ledger/backup/archive.ts";
+import { headBytes } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { openStore } from "../../../ledger/store/store.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { history } from "../history.ts";
@@ -270,3 +271,26 @@ onTmpfs("archives do not fill a disk that is 60 % full (skipped where no tmpfs c
   t.throws(() => archiveLog(file, cluster, commitIndex), { message: /no space for another archive.*archiveFolder/ });
   t.is(archiveLog(file, cluster, commitIndex, { folder: folderFor(t) })?.last, commitIndex);
 });
+
+withShim(
+  "D14 a checkpoint's write is short: the file is whole if room returns, and is not kept otherwise",
+  (t, library) => {
+    const folder = folderFor(t);
+    const source = join(folder, "state");
+    const faults = join(folder, "faults");
+    const state = Buffer.alloc(5_500_000, "eleven long");
+    writeFileSync(source, state);
+    const script = fileURLToPath(new URL("checkpoint-writer.ts", import.meta.url));
+    const write = (file: string, count?: number) => {
+      writeFault(faults, { call: "full", path: `${file}.*`, first: 2, count });
+      const env = { ...process.env, ...faultyEnvironment(library, faults) };
+      return spawnSync(process.execPath, [script, source, file], { encoding: "utf8", env });
+    };
+    const whole = join(folder, "whole");
+    t.like(write(whole, 1), { status: 0 });
+    t.true(readFileSync(whole).subarray(headBytes).equals(state));
+    const lost = join(folder, "lost");
+    t.regex(write(lost).stderr, /ENOSPC/);
+    t.false(existsSync(lost));
+  },
+);

@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/types.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 /* How long the call is to take where it is hit; otherwise a negative number. */
@@ -82,6 +83,19 @@ ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t at) {
   if (hit(fd, "write") >= 0) { errno = EIO; return -1; }
   return real(fd, bytes, count, at);
 }
+
+/* libuv repeats a short write itself. Its caller sees one only if a later call fails, so this writes at most a buffer and a half. */
+ssize_t pwritev64(int fd, const struct iovec *buffers, int count, off64_t at) {
+  static ssize_t (*real)(int, const struct iovec *, int, off64_t);
+  if (!real) real = dlsym(RTLD_NEXT, "pwritev64");
+  if (is_sick(fd)) return -1;
+  if (hit(fd, "write") >= 0) { errno = EIO; return -1; }
+  if (count < 2) return real(fd, buffers, count, at);
+  struct iovec part[] = {buffers[0], {buffers[1].iov_base, (buffers[1].iov_len + 1) / 2}};
+  return real(fd, part, 2, at);
+}
+
+ssize_t pwritev(int fd, const struct iovec *buffers, int count, off_t at) { return pwritev64(fd, buffers, count, at); }
 
 ssize_t pread64(int fd, void *bytes, size_t count, off64_t at) {
   static ssize_t (*real)(int, void *, size_t, off64_t);
