@@ -44,7 +44,7 @@ export class Packer {
   }
 }
 
-/** Below this size, copying a message twice costs less than transferring its memory. */
+/** Smaller messages are copied, since a transfer has a fixed cost. A guess: timing both ways by size would settle it. */
 const transferredBytesMin = 8192;
 
 /** A port or a worker. */

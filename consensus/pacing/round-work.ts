@@ -30,7 +30,7 @@ export type RoundWork = {
 
 /** `aheadWorkMax` already covers a round of this length, such as one on a single site. With less work ahead, a leader is not loaded. */
 const coveredWork = aheadWorkMax / 2;
-/** A longer round without load moves the estimate by this part of the difference, since links and quorums change. */
+/** A longer round without load moves the estimate by this part of the difference, since links and quorums change. A guess. */
 const risePart = 1 / 8;
 
 export function createRoundWork(): RoundWork {
