@@ -4,6 +4,7 @@ import { extname } from "node:path";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { keyOf, type Mail, type Question } from "../../actors/reader.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
+import { stuckMs } from "../http/limits.ts";
 import type { ReportHealth } from "../status/node-parts.ts";
 import { stopDamaged } from "./history-check.ts";
 import type { FromReader, ReaderBoot, ReaderSetup } from "./reader-thread.ts";
@@ -32,6 +33,9 @@ type Config = {
 
 /** How long clients get no answers after the reader has failed. Unless its log is damaged, the node goes on. */
 const restartMs = 10_000;
+/** The reader has a low priority, so it gets longer than an actor before it counts as stuck. */
+const readerStuckMs = 3 * stuckMs;
+const stuckWarning = `clients cannot follow the log here: a read has lasted ${readerStuckMs / 1000} s; check the disks of the store and the archives`;
 
 function startReaderThread(shared: Config["shared"]): ReaderThread {
   const name = `${shared.owner}/reader`;
@@ -52,12 +56,17 @@ export function createReaderLink({ setup, shared, reply, warn, warnOfArchive }: 
   let thread: ReaderThread | undefined;
   let port: MessagePort | undefined;
   let failedAt = Number.NEGATIVE_INFINITY;
-  let isTaking = false;
+  /** Runs from a message to the reader until it has taken that. */
+  let taking: NodeJS.Timeout | undefined;
   let closing = false;
   const waiting = new Map<number, Question>();
   const closed: Mail[] = [];
   const onError = (error: Error): void =>
     warn(`clients cannot follow the log here: ${error.message}; if this lasts, restart the node`);
+  const endTaking = (): void => {
+    clearTimeout(taking);
+    taking = undefined;
+  };
 
   function begin(): MessagePort {
     const { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax, archiveFolder } = setup;
@@ -74,13 +83,13 @@ export function createReaderLink({ setup, shared, reply, warn, warnOfArchive }: 
       if (message !== "taken" && "warning" in message) return warnOfArchive(message.warning);
       if (message !== "taken") return reply(message.connection, message.frame);
       warn(undefined);
-      isTaking = false;
+      endTaking();
       return pass();
     });
     // The end of the thread closes it too.
     begun.on("close", () => {
       port = undefined;
-      isTaking = false;
+      endTaking();
       failedAt = performance.now();
     });
     return begun;
@@ -88,8 +97,8 @@ export function createReaderLink({ setup, shared, reply, warn, warnOfArchive }: 
 
   /** Only one message at a time is on its way, so that questions never fill the thread's memory. */
   function pass(): void {
-    if (isTaking || closing || waiting.size + closed.length === 0 || performance.now() - failedAt < restartMs) return;
-    isTaking = true;
+    if (taking || closing || waiting.size + closed.length === 0 || performance.now() - failedAt < restartMs) return;
+    taking = setTimeout(warn, readerStuckMs, stuckWarning).unref();
     port ??= begin();
     const requests = waiting.values().map((question): Mail => ({ kind: "request", question }));
     port.postMessage([...requests, ...closed.splice(0)]);
