@@ -20,6 +20,7 @@ export type Position = {
   };
   readonly starting?: object;
   readonly left?: object;
+  readonly stuck?: readonly string[];
   readonly membership?: string;
 };
 
@@ -118,4 +119,9 @@ function isShort({ from, to }: Span): boolean {
 
 function join(first: Span, second: Span): Span {
   return { from: first.from, to: second.to, count: first.count + second.count };
+}
+
+/** A vote passes through every actor except the applier. */
+export function isTooStuckToVote({ stuck = [] }: Position): boolean {
+  return stuck.some((actor) => actor !== "applier");
 }

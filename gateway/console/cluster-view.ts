@@ -1,5 +1,5 @@
 /** The nodes' data on the page, computed from the gateway's `/v1/cluster`. */
-import { isCatchingUp, type Position } from "../../cluster/status/commit-rate.ts";
+import { isCatchingUp, isTooStuckToVote, type Position } from "../../cluster/status/commit-rate.ts";
 
 /** The part of a node's status that the page reads. */
 export type NodeStatus = Position & {
@@ -112,9 +112,10 @@ export function viewOf(
     ...nodes.map(({ status }) => status?.commitIndex ?? 0),
   );
   const shown = nodes.map((node) => nodeView(node, highest, last));
-  // A node that still replays its log answers, but does not vote. Neither does one that has left or is cut off.
-  const up =
-    shown.filter(({ role }) => role !== "down" && role !== "starting" && role !== "left").length - cutOff.length;
+  // A node that still replays its log answers, but does not vote. Neither does one that has left, is stuck or is cut off.
+  const stuck = nodes.filter(({ status }) => status !== null && isTooStuckToVote(status)).map(({ id }) => id);
+  const running = shown.filter(({ id, role }) => !["down", "starting", "left"].includes(role) && !stuck.includes(id));
+  const up = running.length - cutOff.length;
   // An organisation's gateway gets the status of its own nodes only. They are too few to confirm a leader, so their word counts.
   const own = nodes.flatMap(({ status }) => status ?? []).sort((a, b) => b.term - a.term);
   const newest = shown.some(({ role }) => role === "up") ? own[0] : undefined;

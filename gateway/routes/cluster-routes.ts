@@ -2,8 +2,10 @@
 
 import { z } from "zod";
 import type { ClientStatus } from "../../client/client-status.ts";
+import { isTooStuckToVote } from "../../cluster/status/commit-rate.ts";
 import { cutOffAmong } from "../../cluster/status/cut-off.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import { frozenAmong } from "../../cluster/status/quorum-line.ts";
 import { faultLines } from "../../cluster/status/status-warnings.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
@@ -165,9 +167,10 @@ export function clusterView(
   statuses: Statuses,
 ): ClusterView {
   const connected = new Map(client().validators.map((one) => [one.id, one.connected]));
+  const frozen = frozenIn(statuses);
   const nodes = present().map(({ id, name }): NodeView => {
     const answer = statuses.get(id);
-    const isConnected = connected.get(id) ?? false;
+    const isConnected = connected.get(id) === true && !frozen.includes(id);
     const common = { id, name, up: answer?.ok ?? isConnected, connected: isConnected };
     if (answer?.ok) return { ...common, status: answer.value };
     const reason = answer?.reason ?? "the gateway's configuration has no [[node]] with its HTTP address";
@@ -177,7 +180,7 @@ export function clusterView(
   const quorum = quorumOf(validators);
   const up = nodes.filter((node) => node.up).length;
   const known = nodes.flatMap(({ status }) => (status === null ? [] : [status]));
-  const left = known.filter((status) => status.left !== undefined).length;
+  const absent = known.filter(isAbsent).length;
   const faulty = faultyMax(validators);
   const { cutOff, faults } = faultsOf(nodes);
   return {
@@ -186,7 +189,7 @@ export function clusterView(
     validators,
     quorum,
     up,
-    faultsLeft: up - left - cutOff.length - quorum,
+    faultsLeft: up - absent - cutOff.length - quorum,
     liarsMax: faulty,
     leader: leaderOf(known, faulty),
     term: confirmed(
@@ -203,12 +206,25 @@ export function clusterView(
   };
 }
 
+/** The gateway's idle connection to such a node stays open. */
+function frozenIn(statuses: Statuses): number[] {
+  const unanswered = [...statuses].filter(([, answer]) => !answer.ok).map(([id]) => id);
+  const known = [...statuses.values()].filter((answer) => answer.ok).map(({ value }) => value);
+  return frozenAmong(unanswered, known);
+}
+
+function isAbsent(status: NodeStatus): boolean {
+  return status.left !== undefined || isTooStuckToVote(status);
+}
+
 function faultsOf(nodes: readonly NodeView[]): Pick<ClusterView, "cutOff" | "faults"> {
   // A node speaks only for itself, whatever id its status has.
   const rows = nodes.map(({ id, name, status }) => ({ name, status: status ? { ...status, id, name } : undefined }));
   const known = rows.map(({ status }) => status).filter((status) => status !== undefined);
   // A node whose status is late still passes votes.
-  const running = nodes.filter(({ up, connected, status }) => (up || connected) && !status?.starting && !status?.left);
+  const running = nodes.filter(
+    ({ up, connected, status }) => (up || connected) && !status?.starting && !(status && isAbsent(status)),
+  );
   const outside = cutOffAmong(
     running.map(({ id }) => id),
     known,

@@ -50,6 +50,18 @@ test("a validator that nobody reaches is named, and does not count towards the q
   await expectAlerts(t, lasting(await scrape(urls)), stopped);
 });
 
+test("two frozen followers cost the quorum, even of an idle cluster", async (t) => {
+  const { cluster, gateway } = await startFour(t);
+  await settled(cluster);
+  const leader = await cluster.leader();
+  const frozen = [1, 2].map((step) => cluster.processes[(leader + step) % 4]?.child);
+  for (const child of frozen) child?.kill("SIGSTOP");
+  await untilStatus(cluster, /^NO QUORUM: 2 of 4 validators run.*exit 1/s);
+  await untilConsole(gateway, /^Stopped: 1 more node/);
+  for (const child of frozen) child?.kill("SIGCONT");
+  t.truthy(await untilStatus(cluster, noWarning));
+});
+
 test("a follower that votes twice is named until it is removed, and a restart does not page again", async (t) => {
   const { cluster, urls, gateway } = await startFour(t);
   const before = await settled(cluster);

@@ -28,6 +28,8 @@ import {
 } from "./watched-cluster.ts";
 
 const released = "b42896e6";
+/** With TEST_LOAD_SECONDS=450, the flood outlasts the waits of JunoStalled and JunoBehind. */
+const floodSeconds = Number(process.env.TEST_LOAD_SECONDS ?? 40);
 
 test.serial("32 nodes in shared processes fire no alert, idle or flooded", async (t) => {
   t.timeout(900_000);
@@ -41,8 +43,8 @@ test.serial("32 nodes in shared processes fire no alert, idle or flooded", async
   });
   await expectAlerts(t, lasting(await settled(cluster)), []);
   await untilStatus(cluster, noWarning);
-  const flood = await floodDuring(cluster, () => scrapeDuring(cluster.urls, sleep(40_000)));
-  await expectAlerts(t, flood, [], { seconds: Math.ceil(40 / flood.length) });
+  const flood = await floodDuring(cluster, () => scrapeDuring(cluster.urls, sleep(1000 * floodSeconds)));
+  await expectAlerts(t, flood, [], { seconds: Math.ceil(floodSeconds / flood.length) });
   // Stretched to twelve minutes, for the alerts that wait longer. Two of them would mistake a delay of seconds for one of minutes.
   const among = 'alertname!~"JunoStalled|JunoBehind"';
   await expectAlerts(t, flood, [], { seconds: Math.ceil(720 / flood.length), among });

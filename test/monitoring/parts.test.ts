@@ -1,14 +1,26 @@
 /** Faults of a single node or gateway. The tests of clocks, quotas, certificates, gaps, sick disks and wrong states check their own alerts. */
 
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, rmSync, symlinkSync, truncateSync } from "node:fs";
+import {
+  copyFileSync,
+  globSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
+import { permitFirstStart } from "../../cluster/files/first-start.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
 import { rangeOfArchive } from "../../ledger/backup/archive.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterIn, gatewayOf, httpOf, initWith } from "../e2e/application-cluster.ts";
+import { clusterIn, gatewayOf, httpOf, initWith, juno } from "../e2e/application-cluster.ts";
 import { eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { builtShim, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
 import { expectAlertAt, expectAlerts, lasting, type Scrape, scrape } from "./alerts.ts";
@@ -19,6 +31,7 @@ import {
   untilConsole,
   untilPages,
   untilStatus,
+  type WatchedCluster,
   watchedCluster,
 } from "./watched-cluster.ts";
 
@@ -41,17 +54,41 @@ test("an archive folder on a missing disk is reported", async (t) => {
   await expectAlerts(t, lasting(await settled(cluster)), ["JunoNodeDegraded"]);
 });
 
-test("an archive that the node cannot read for a gateway is reported", async (t) => {
-  const cluster = await watchedCluster(t, 1);
-  cluster.start(0, { ...often, JUNO_LOG_KEEP_ENTRIES: "100" });
+async function untilPruned(cluster: WatchedCluster) {
   await settled(cluster);
   await eventually("pruning", async () => {
     await sendCommands(cluster, 100);
     return ((await cluster.status(0))?.logFrom ?? 1) > 1 || undefined;
   });
+}
+
+/** One node that has pruned its log, and the file of its first archive. */
+async function startPruned(t: ExecutionContext) {
+  const cluster = await watchedCluster(t, 1);
+  cluster.start(0, { ...often, JUNO_LOG_KEEP_ENTRIES: "100" });
+  await untilPruned(cluster);
   const data = join(cluster.layout.nodes[0].dir, "data");
-  for (const name of readdirSync(data))
-    if (rangeOfArchive("ledger.sqlite", name)?.first === 1) truncateSync(join(data, name), 4096);
+  const [first] = readdirSync(data).filter((name) => rangeOfArchive("ledger.sqlite", name)?.first === 1);
+  return { cluster, archive: join(data, first) };
+}
+
+test("an archive whose disk hangs is reported until the read ends", async (t) => {
+  const { cluster, archive } = await startPruned(t);
+  rmSync(archive);
+  // Opening a pipe blocks until it has a writer.
+  execFileSync("mkfifo", [archive]);
+  const config = accepted(readGatewayConfig(cluster.layout.gateway, {}, {}));
+  t.teardown(accepted(await startGateway(config, { env: {}, onNote: () => undefined })).stop);
+  await untilStatus(cluster, /WARNING: node0: clients cannot follow the log.*check the disks.*exit 0/s);
+  await sendCommands(cluster, 1);
+  renameSync(archive, `${archive}.moved`);
+  writeFileSync(`${archive}.moved`, "");
+  t.truthy(await untilStatus(cluster, noWarning));
+});
+
+test("an archive that the node cannot read for a gateway is reported", async (t) => {
+  const { cluster, archive } = await startPruned(t);
+  truncateSync(archive, 4096);
   await gatewayOf(t, cluster);
   t.truthy(await untilStatus(cluster, /WARNING: node0: gateways cannot get entries from .*restore it.*exit 0/s));
 });
@@ -107,6 +144,53 @@ withShim("checkpoints that hang, and a slow disk, are reported", async (t) => {
     return slowSyncs(values) > slowSyncs(before) ? values : undefined;
   });
   await expectAlerts(t, lasting(after, before), ["JunoSlowDisk"], { among: 'alertname="JunoSlowDisk"' });
+});
+
+withShim("a validator whose log hangs does not count towards the quorum", async (t) => {
+  const cluster = await watchedCluster(t, 1);
+  const fault = join(cluster.layout.dir, "fault");
+  cluster.start(0, { ...mostlyIdle, JUNO_THREADS_LAYOUT: "packed", ...faultyEnvironment(shim ?? "", fault) });
+  const gateway = await gatewayOf(t, cluster);
+  writeFault(fault, { call: "hung", path: "*/ledger.sqlite*" });
+  const sent = sendCommands(cluster, 1);
+  await untilStatus(cluster, /^NO QUORUM.*WARNING: node0: no answer from log.*exit 1/s);
+  await untilConsole(gateway, /^Stopped/);
+  await untilPages([gateway], "/v1/cluster", /"faultsLeft": ?-1/);
+  rmSync(fault);
+  await sent;
+  t.truthy(await untilStatus(cluster, noWarning));
+});
+
+test.serial("a node that has lost the state before its log says so", async (t) => {
+  const cluster = await watchedCluster(t, 2);
+  const env = { ...often, JUNO_LOG_KEEP_ENTRIES: "100" };
+  for (const node of [0, 1]) cluster.start(node, env);
+  await untilPruned(cluster);
+  for (const node of [0, 1]) await cluster.end(node, "SIGTERM");
+  for (const file of globSync(join(cluster.layout.nodes[0].dir, "data/{checkpoint,snapshot}*"))) rmSync(file);
+  cluster.start(0, env);
+  await untilStatus(cluster, /WARNING: node0: the state before the log's first entry is missing.*keep them running/);
+  cluster.start(1, env);
+  t.truthy(await untilStatus(cluster, noWarning));
+});
+
+test.serial("a peer's outdated address gets a note, and a missing new key a warning", async (t) => {
+  const cluster = await watchedCluster(t, 4);
+  const { dir, nodes } = cluster.layout;
+  // Node 3 reads a copy of its key, which the rotation leaves as it is.
+  const key = join(nodes[3].dir, "key.pem");
+  const copy = join(nodes[3].dir, "copy.pem");
+  copyFileSync(key, copy);
+  permitFirstStart(copy);
+  for (const node of [0, 1, 2]) cluster.start(node, mostlyIdle);
+  cluster.start(3, { ...mostlyIdle, JUNO_NODE_KEY: copy });
+  await settled(cluster);
+  await juno(t, 0, dir, "member", "update", "node1", "--peers", `ipc://${dir}/moved`);
+  await untilStatus(cluster, /note: node0.*: node 1 is at ipc:.*remove or correct it/);
+  await juno(t, 0, dir, "keys", "rotate", "node3");
+  await untilStatus(cluster, /WARNING: node3: this node has a new key.*put its file at .*copy\.pem/);
+  copyFileSync(key, copy);
+  t.truthy(await untilStatus(cluster, noWarning));
 });
 
 test("a gateway is reported when it is down, when its keys fill up, and when it refuses requests", async (t) => {
