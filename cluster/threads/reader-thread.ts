@@ -30,8 +30,14 @@ export type FromReader =
   | { readonly warning: string }
   | "taken";
 
+/**
+ * On a saturated machine, this gives the reader a third of another thread's time. With the usual tenth, it serves entries only as fast as
+ * a flood adds them: a returning node never catches up, and needs another snapshot whenever pruning passes it.
+ */
+const niceness = 5;
+
 nameThread(workerData.name);
-lowerPriority();
+lowerPriority(niceness);
 if (parentPort === null) throw new Error("the reader runs on a thread of its own");
 // It signs one answer at a time, so an engine for batches would only take memory.
 const engine = await loadEngine("openssl");
