@@ -177,8 +177,8 @@ other => ${emptied(tape, { text: "other", sort })}
   return { source, params: [nat] };
 }
 
-/** Updates a record whose tokens' types name its other fields. */
-export function updateProgram(tape: Tape): Program {
+/** Updates a record whose tokens' types name its other fields. With `isPassed`, each new record goes through a function. */
+export function updateProgram(tape: Tape, isPassed = false): Program {
   const number = (): string => tape.one("x", "y", "box.k", "box.other");
   const updates = tape.times(1, 2, () => {
     const k = number();
@@ -192,14 +192,16 @@ export function updateProgram(tape: Tape): Program {
       `t = mint(${k})`,
       `k = ${k}, t = mint(${k})`,
     );
+    const update = `Box { ..box, ${fields.replaceAll("box.", "")} }`;
     // The update uses the box up, so its numbers are read before.
     return `let (k, other) = (box.k, box.other)
 ${tape.one("", `require box.k == ${k} else Differs`, `require ${number()} == ${number()} else Differs`)}
-let ${tape.below(8) < 7 ? "box" : "_"} = Box { ..box, ${fields.replaceAll("box.", "")} }
+let ${tape.below(8) < 7 ? "box" : "_"} = ${isPassed ? `pass(${update})` : update}
 ${tape.one("", "put boxes[0] = box\nlet box = take boxes[0]")}`;
   });
   const source = `${head}asset Box = Box { k, other : Nat, t : Token(k) }
 table boxes : Nat => Box
+${isPassed ? "fn pass (box : Box) -> Box = box" : ""}
 command go (x, y : Nat) =
 let box = Box(x, y, mint(x))
 ${updates.join("\n")}

@@ -46,6 +46,7 @@ export type Family =
   | "declarations"
   | "upgrades"
   | "updates"
+  | "passed updates"
   | "debts"
   | "balances"
   | "scans";
@@ -57,6 +58,7 @@ const families: Readonly<Record<Family, (tape: Tape) => Tried>> = {
   declarations: (tape) => tryVerdict(declarationProgram(tape)),
   upgrades: tryUpgrades,
   updates: (tape) => tryProgram(tape, updateProgram(tape), 8),
+  "passed updates": (tape) => tryProgram(tape, updateProgram(tape, true), 8),
   debts: (tape) => tryVerdict(debtProgram(tape)),
   balances: (tape) => tryProgram(tape, balanceProgram(tape), 8),
   scans: (tape) => tryProgram(tape, scanProgram(tape), 8),
