@@ -6,7 +6,7 @@ import { tightBounds } from "../../../hopper/ir/cost-table.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { openRowsMax, openWeightMax } from "../../../hopper/run/tables/open-rows.ts";
 import { takesLessThan } from "../../processor-time.ts";
-import { costlyCalls, costlyModules } from "./costly-logs.ts";
+import { costlyCalls, costlyModules, longRowsMax, replacedLongNumbers } from "./costly-logs.ts";
 import { apply, call, type Host, publish, startHost } from "./host.ts";
 
 const alwaysTimed =
@@ -25,6 +25,26 @@ for (const [what, log] of Object.entries({ ...costlyModules, ...costlyCalls })) 
     }
   });
 }
+
+// A call that runs out of gas prints nothing, so these have to succeed. Rules 5 do not charge for digits, and allow more rows.
+for (const [rules, rows] of [
+  [5, 250],
+  [newestRules, longRowsMax],
+] as const) {
+  test.serial(`rules ${rules} print ${rows} replaced long numbers in less than a second`, (t) => {
+    const host = startHost({ rules, validators: 1, openRowsMax: 0 });
+    const printedRows: number[] = [];
+    for (const entry of replacedLongNumbers(rows))
+      takesLessThan(t, 1_000, () => printedRows.push(apply(host, entry).diff.length));
+    t.deepEqual(printedRows, [0, rows, rows]);
+  });
+}
+
+test("a command cannot pay for more long numbers than are timed", (t) => {
+  const host = startHost({ rules: newestRules, validators: 1 });
+  const texts = replacedLongNumbers(longRowsMax + 1).map((entry) => apply(host, entry).text);
+  t.regex(texts.at(-1) ?? "", /^Fault OutOfGas/);
+});
 
 function hostWithRows(rules: number): Host {
   const host = startHost({ rules, validators: 1 });

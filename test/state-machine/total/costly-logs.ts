@@ -145,6 +145,16 @@ pub proc p (k : lib.E) -> List(Nat) reads ${many(150, (i) => `t${i}`, ",")} = [$
   ];
 }
 
+/** The most rows of `replacedLongNumbers` that a command can pay for under the newest rules. */
+export const longRowsMax = 57;
+
+/** Writes long numbers and replaces them, so that the last outcome prints two for each row. */
+export function replacedLongNumbers(rows: number): readonly Entry[] {
+  const body = `${prelude}table t : Nat => Nat
+command go (n : Nat) =\n  let a = power(3, 15) + n\n  for i in range(${rows}) { put t[i] = a }`;
+  return [publish("a", body), call("a", "go", 0), call("a", "go", 1)];
+}
+
 const fraction = "rat(power(3, 14)) / rat(power(7, 13))";
 const pair = "(rat(power(3, 14)), rat(power(7, 13)))";
 const emitted = (type: string, value: string): readonly Entry[] =>
@@ -225,14 +235,7 @@ export const costlyCalls: Logs = {
       `data P = P(Bool)\ndata E = E(${list(3000, "P")})\npub fn one () -> E =\n  let p = P(true)\n  E(${list(3000, "p")})`,
       1,
     ),
-  "printing many long numbers": () => [
-    publish(
-      "a",
-      `${prelude}table t : Nat => Nat\ncommand go (n : Nat) =\n  let a = power(3, 15) + n\n  for i in range(250) { put t[i] = a }`,
-    ),
-    call("a", "go", 0),
-    call("a", "go", 1),
-  ],
+  "printing many long numbers": () => replacedLongNumbers(longRowsMax),
   "splitting texts": () => evaluated('long("😀", 14)', 'textSplit(a, "")'),
   "reading numbers": () => evaluated('long("9", 14)', "readInt(a)"),
   "rounding a long quotient up": () => evaluated("power(3, 15)", "divUp(a, 7)"),
