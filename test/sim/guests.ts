@@ -55,7 +55,8 @@ export function planGuests(operator: Operator): void {
   const { cluster } = membership.newest();
   let request = 0;
   const next = (): void => {
-    schedule.after(80 * choose.next(), () => {
+    // A saved tape ends in zeros, and without a pause time would stand still.
+    schedule.after(80 * (choose.next() || 1), () => {
       if (healed()) return;
       const guest = guestIn(membership.newest().configuration);
       if (guest !== undefined) {
