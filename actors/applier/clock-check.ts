@@ -55,13 +55,19 @@ export function createClockCheck(): ClockCheck {
   return { offset: undefined, trustedAt: 0, agreed: 0, doubt: undefined, aheadMs: 0 };
 }
 
+/** To be called at each tick of a node that may not report, so that it can recognise an earlier jump once it may. */
+export function trackOffset(check: ClockCheck, { time, now, agreed }: Omit<ClockFacts, "rules" | "peers">): void {
+  // A clock that is far behind does no harm, and its correction is no jump.
+  if (time < agreed - farAheadMs) return;
+  if (check.offset === undefined || time <= agreed + farAheadMs) check.offset = time - now;
+}
+
 /** To be called at each tick. Afterwards the clock may be reported unless there is a `doubt`. */
 export function checkClock(check: ClockCheck, facts: ClockFacts): void {
   const { time, now, agreed } = facts;
   const hasMoved = agreed > check.agreed;
   check.agreed = agreed;
-  // A clock that is far behind does no harm, and its correction is no jump.
-  if (time >= agreed - farAheadMs) check.offset ??= time - now;
+  trackOffset(check, facts);
   const jumpMs = time - now - (check.offset ?? time - now);
   // A clock that was set back is judged again.
   if (check.doubt !== undefined && time - now < check.doubt.offset - farAheadMs) check.doubt = undefined;

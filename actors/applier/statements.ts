@@ -14,7 +14,7 @@ import type { Post } from "../mailbox.ts";
 import { ownCommand } from "../receiver/own-command.ts";
 import type { TimeNews } from "../receiver/time-gate.ts";
 import type { State as Applier } from "./applier-state.ts";
-import { type ClockCheck, checkClock, createClockCheck } from "./clock-check.ts";
+import { type ClockCheck, checkClock, createClockCheck, trackOffset } from "./clock-check.ts";
 import { type RecentTree, recentRoot } from "./recent-tree.ts";
 import type { ClockReport, Report, ReportCodec } from "./reports.ts";
 
@@ -102,6 +102,7 @@ export function tickStatements(own: Statements, time: number, now: number): read
   const { validators, readOnly, rules } = machine.configuration();
   const posts = rules >= 4 ? timeNews(own, time) : [];
   if ((readOnly !== "" && rules < 4) || !validators.some(({ id }) => id === self)) {
+    trackOffset(own.check, { time, now, agreed: machine.now() });
     own.check.aheadMs = 0;
     return posts;
   }

@@ -49,6 +49,11 @@ function validators(count: number, rules: number) {
       now += downMs;
       for (const id of ids) nodes[id] = started(id);
     },
+    /** Lets node 0 run under an id that no validator has, or under its own again. */
+    setStandby: (isStandby: boolean) => {
+      const [node] = nodes;
+      if (node !== undefined) nodes[0] = { ...node, self: (isStandby ? count : 0) as NodeId };
+    },
     warning: () => nodes.flatMap(({ check }, id) => (check.aheadMs > 0 ? [id] : [])),
     /** In whole minutes, of the agreed time and of each validator's newest report. */
     ahead: () =>
@@ -80,6 +85,21 @@ for (const rules of [3, 4, newestRules]) {
     slips.fill(hourMs);
     run(31_000);
     t.deepEqual([warning(), ahead()], [[], [60, 60, 60, 60, 60]]);
+  });
+
+  test(`under rules ${rules}, a promoted standby holds an earlier jump back until it is corrected`, (t) => {
+    const { slips, run, restart, setStandby, warning, ahead } = validators(1, rules);
+    restart([0]);
+    setStandby(true);
+    run(1000);
+    slips[0] = hourMs;
+    run(1000);
+    setStandby(false);
+    run(6000);
+    t.deepEqual([warning(), ahead()], [[0], [0, 0]]);
+    slips[0] = 0;
+    run(60_000);
+    t.deepEqual([warning(), ahead()], [[], [0, 0]]);
   });
 
   test(`under rules ${rules}, the only validator holds a jump back until it is restarted`, (t) => {
