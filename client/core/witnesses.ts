@@ -10,18 +10,25 @@ import type { Preference } from "./preference.ts";
 import type { Retry } from "./retry.ts";
 
 export type Witnesses = {
-  /** Counts all witnesses so far, so that followers take turns. */
+  /** Counts all turns so far, skipped ones too. */
   turn: number;
   /** Witnesses of the requests that were shown last. */
   nodes: (NodeId | undefined)[];
+  /** Until when each follower misses its turns, because requests stayed unanswered after it got them. */
+  readonly skippedUntil: Map<NodeId, number>;
 };
 
 /** The time from one witness to the next, in multiples of `lateMs`: a second by default. */
 const pauseFactor = 4;
+/**
+ * A leader can keep f followers so far behind that they show only commands that are already committed. So a slow witness is skipped for
+ * this multiple of the wait, and costs a client about 3 % of its time. With a fixed time, short delays could exclude the good ones too.
+ */
+const skipFactor = 32;
 
 /** Different clients begin with different followers. */
 export function createWitnesses(client: number): Witnesses {
-  return { turn: client, nodes: [] };
+  return { turn: client, nodes: [], skippedUntil: new Map() };
 }
 
 type Parts = { readonly retry: Retry; readonly pending: Pending; readonly preference: Preference };
@@ -33,9 +40,26 @@ export function dueWitness(
   now: number,
 ): NodeId | undefined {
   const [oldest] = pending.requests.keys();
-  if (oldest === undefined || oldest > retry.lateUpTo || witnesses.nodes.length >= preference.needed) return undefined;
-  if (now < retry.lateAt + witnesses.nodes.length * pauseFactor * retry.limits.lateMs) return undefined;
-  const others = [...preference.connected].filter((node) => node !== preference.chosen).sort((a, b) => a - b);
-  witnesses.nodes.push(others[witnesses.turn++ % others.length]);
-  return witnesses.nodes.at(-1);
+  if (oldest === undefined || oldest > retry.lateUpTo) return undefined;
+  const { nodes, skippedUntil } = witnesses;
+  const pauseMs = pauseFactor * retry.limits.lateMs;
+  const dueAt = retry.lateAt + nodes.length * pauseMs;
+  const latest = nodes.at(-1);
+  const waitedMs = pauseMs - Math.max(0, dueAt - now);
+  if (latest !== undefined && waitedMs >= retry.limits.lateMs) skippedUntil.set(latest, now + skipFactor * waitedMs);
+  if (now < dueAt || nodes.length >= preference.needed) return undefined;
+  nodes.push(nextWitness(witnesses, preference, now));
+  return nodes.at(-1);
+}
+
+/** The next follower in turn that is not a witness yet and is not skipped. If all are skipped, the one whose time ends first. */
+function nextWitness(witnesses: Witnesses, { connected, chosen }: Preference, now: number): NodeId | undefined {
+  const others = [...connected].filter((node) => node !== chosen).sort((a, b) => a - b);
+  const readyAt = (node: NodeId): number =>
+    witnesses.nodes.includes(node) ? Number.POSITIVE_INFINITY : Math.max(now, witnesses.skippedUntil.get(node) ?? now);
+  const earliest = Math.min(...others.map(readyAt));
+  for (;;) {
+    const node = others[witnesses.turn++ % others.length];
+    if (node === undefined || readyAt(node) === earliest) return node;
+  }
 }

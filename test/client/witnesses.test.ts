@@ -40,3 +40,20 @@ test("a witness gets each further command once it is late, although the first is
   t.true(shownAt.get(1) >= 250 && shownAt.get(1) < 320, `${shownAt.get(1)}`);
   t.true(shownAt.get(2) >= 650 && shownAt.get(2) < 720, `${shownAt.get(2)}`);
 });
+
+test("a witness that did not help misses its turns for about half a minute", (t) => {
+  const cluster = createClosedLoopCluster(1, () => 0);
+  const useless = (cluster.leader() + 1) % 4;
+  const shownAt: number[] = [];
+  for (const node of [cluster.leader(), useless])
+    cluster.corrupt(node, ({ body }) => {
+      if (body.$case !== "command") return 0;
+      if (node === useless && cluster.chosenBy(0) !== useless) shownAt.push(cluster.now());
+      return Number.POSITIVE_INFINITY;
+    });
+  const send = (): unknown => cluster.send(0, undefined, [new Uint8Array(1)], false, () => cluster.after(500, send));
+  send();
+  cluster.until(() => shownAt.length === 2, 45_000);
+  const [first = 0, second = 0] = shownAt;
+  t.true(second - first > 32_000 && second - first < 37_000, `${shownAt}`);
+});

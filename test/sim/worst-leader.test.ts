@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from "ava";
 import { faultyMax } from "../../wire/quorum.ts";
 import { cases, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
-import { describeWorst, play, type Strategy, searchWorst, sendSteadily } from "./worst-leader.ts";
+import { describeWorst, play, type Strategy, searchWorst, sendSteadily, unnoticedMs } from "./worst-leader.ts";
 
 const never = Number.POSITIVE_INFINITY;
 const forAll = (choice: string, ms: number): Strategy =>
@@ -90,6 +90,26 @@ test("a leader that one follower never learns of keeps no command for 8 s, and d
   }
 });
 
+const needsWitnesses = { ...ignoresClients, ...forAll("relay from", 90) };
+const starving: Readonly<Record<string, Strategy>> = {
+  "hides from it": { hidesFrom: 0, "commitVote to 0": 340 },
+  "hides from it while ticks lag": { hidesFrom: 0, "commitVote to 0": 340, "relay from 0": 140, tickDelayMs: 23 },
+  "ignores it": { "entries to 0": never, "commitVote to 0": never, "syncResponse to 0": never, "relay from 0": never },
+};
+
+for (const [name, strategy] of Object.entries(starving)) {
+  test(`a leader that keeps a witness behind and ${name} adds under half a second on average`, (t) => {
+    const { meanIfKeptMs } = play({ ...needsWitnesses, ...strategy }, 15_000);
+    t.true(meanIfKeptMs > 250 && meanIfKeptMs < 500, `${meanIfKeptMs} ms`);
+  });
+}
+
+test("if followers miss 70 % of their ticks, a leader can stay while it adds between 500 and 730 ms on average", (t) => {
+  const strategy = { ...ignoresClients, ...forAll("relay from", 340), tickDelayMs: 23 };
+  const { meanIfKeptMs } = play(strategy, 15_000);
+  t.true(meanIfKeptMs > 500 && meanIfKeptMs < 500 + unnoticedMs(strategy), `${meanIfKeptMs} ms`);
+});
+
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {
   const starts = [...hidden, ...Object.values(replaced), ...hiding.slice(0, 2)];
   const { longest, meanIfKept } = searchWorst({ runs: cases(20), seed: searchSeed, forMs: 40_000 }, starts);
@@ -136,7 +156,10 @@ function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", bu
   waitMs();
   t.deepEqual([cluster.leader(), cluster.ended().planned], [next, 1]);
   heldUntil = never;
-  for (const { core } of cluster.clients) core.witnesses.turn = witness > next ? witness - 1 : witness;
+  for (const { core } of cluster.clients) {
+    core.witnesses.turn = witness > next ? witness - 1 : witness;
+    core.witnesses.skippedUntil.clear();
+  }
   busyUntil = cluster.now() + busyMs;
   // A witness shows its oldest commands first, so an accomplice's older ones can keep it from showing this one.
   const isShown = (passage: Passage): boolean => passage.body.$case === "relay" && carriesMarked(passage);
