@@ -73,6 +73,10 @@ function heal(run: State): void {
   exile(run, run.options.coreOnly ? drawExiles(run) : new Set());
   for (const node of run.honest) if (node.actors === undefined) run.start(node);
   for (const node of run.core) run.clients.greet(node);
+  restOnceConverged(run);
+}
+
+function restOnceConverged(run: State): void {
   waitFor(
     run,
     () => isConverged(run),
@@ -116,6 +120,8 @@ function restCalm(run: State): void {
     run.schedule.after(calmMs, () => {
       const after = Math.max(...present(run).map(termOf));
       if (before !== undefined && after > before) {
+        // A change of the members was still on its way, and its validators begin with an election.
+        if (run.membership.newest().origin.index !== run.drawnAt) return restOnceConverged(run);
         throw new Broken("Liveness", `an election to term ${after} with nothing wrong\n${describe(run)}`);
       }
       askOnce(run, () => (run.options.totalRestart ? stopAll(run) : end(run)));
