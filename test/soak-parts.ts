@@ -94,6 +94,8 @@ export const parts: readonly Part[] = [
   {
     name: "liars",
     share: 2,
+    // It finishes each round of all rows.
+    extraMinutes: 5,
     command: (minutes, seed) => [
       "node",
       "test/liars/run-rows.ts",
@@ -218,11 +220,13 @@ export const parts: readonly Part[] = [
   {
     name: "model",
     share: 2,
+    // The minutes are for each of five configurations, which goes on until it has reached its rare events.
+    extraMinutes: 30,
     command: (minutes, seed) => [
       "node",
       "test/model/model.ts",
       "--minutes",
-      `${minutes / 2}`,
+      `${minutes / 5}`,
       "--states",
       "20000000",
       "--seed",

@@ -29,6 +29,8 @@ export type Plan = {
   readonly seed: number;
   /** Milliseconds on the clock of `performance.now`. */
   readonly until?: number;
+  /** The search outlasts `until` while it lacks one of these goals, so that a slow machine covers them too. */
+  readonly goals?: readonly string[];
   /** Number of distinct worlds after which the search restarts in another order. */
   readonly restartEvery: number;
   readonly onProgress?: (distinct: number) => void;
@@ -78,8 +80,9 @@ export function explore(plan: Plan): Exploration {
   return { distinct: seen.size, moves, depth, goals, complete, counterexample };
 }
 
-function isOver({ plan, seen }: Search): boolean {
-  return seen.size >= plan.statesMax || performance.now() > (plan.until ?? Number.POSITIVE_INFINITY);
+function isOver({ plan, seen, goals }: Search): boolean {
+  const isLate = performance.now() > (plan.until ?? Number.POSITIVE_INFINITY);
+  return seen.size >= plan.statesMax || (isLate && (plan.goals ?? []).every((goal) => goals.has(goal)));
 }
 
 function frameOf({ plan, random, known }: Search, world: World, text: string): Frame {

@@ -16,7 +16,7 @@ const help = `Explores the consensus core, move by move.
 
   --only     one configuration: ${configurations.map(({ name }) => name).join(", ")}, changes
   --states   distinct worlds of each (5000000)
-  --minutes  ends each after this time in any case
+  --minutes  ends each after this time, once it has reached its rare events
   --depth    moves in a row at most (60)
   --seed     another order (1)
   --out      file for the counterexample, shortened (model-counterexample.json)
@@ -67,6 +67,7 @@ for (const { name, about, bounds, goals, moreGoals } of configurations.filter((o
     depthMax: depth,
     seed,
     until: started + minutes * 60_000,
+    goals: [...goals, ...moreGoals],
     restartEvery: 1500,
     onProgress: (distinct) => progress.update(distinct, states),
   });
