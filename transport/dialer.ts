@@ -52,7 +52,7 @@ export type Dialer = {
  * be dialed or the TLS options do not fit.
  */
 export function dial(config: DialerConfig): Dialer {
-  const { address, backoffMs, limits } = config;
+  const { address, backoffMs, limits, idleCheckMs } = config;
   assert(backoffMs.min > 0 && backoffMs.min <= backoffMs.max, "backoffMs out of order");
   requireDialable(address);
   const state: DialerState = {
@@ -78,11 +78,15 @@ export function dial(config: DialerConfig): Dialer {
     expired: false,
   };
   connect(state);
+  const idleChecks = idleCheckMs === undefined ? undefined : setInterval(expectAnswer, idleCheckMs, state);
   return {
     send: (frame) => send(state, frame),
     isConnected: () => isConnected(state),
     stats: () => statsOf(state),
-    close: (drainMs) => close(state, drainMs),
+    close: (drainMs) => {
+      clearInterval(idleChecks);
+      return close(state, drainMs);
+    },
   };
 }
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { oldStoreReason } from "../../cluster/files/old-store.ts";
 import { stateFaults } from "../../cluster/http/readiness.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { bareQuorum, frozenAmong, missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
+import { bareQuorum, missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
 import { contradictions } from "../../cluster/status/status-warnings.ts";
@@ -57,15 +57,18 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const idsWith = (note: string): number[] =>
     layout.value.nodes.filter((_, i) => answers[i]?.note === note).map(({ id }) => id);
   const withOldStore = idsWith(oldStoreNote);
-  const known = answers.flatMap(({ status }) => status ?? []);
-  const down = [...idsWith("down"), ...withOldStore, ...frozenAmong(idsWith("busy"), known)];
-  const headline = missingQuorum(known, down);
+  const down = [...idsWith("down"), ...withOldStore];
+  const headline = missingQuorum(
+    answers.flatMap(({ status }) => status ?? []),
+    down,
+  );
   const colour = stdout.isTTY === true && (env.NO_COLOR === undefined || env.NO_COLOR === "");
   const width = stdout.isTTY === true ? { width: stdout.columns } : {};
   const items = flags.output === "table" ? answers : answers.map(plain);
   if (headline !== undefined) (flags.output === "table" ? stdout : stderr).write(`${headline}\n`);
   stdout.write(renderItems<object>(flags.output, items, () => renderStatusTable(answers, { colour, ...width })));
   for (const { name, reason } of answers) if (reason !== undefined) stderr.write(`${name}: ${reason}\n`);
+  const known = answers.flatMap(({ status }) => status ?? []);
   const margin = flags.output === "table" ? bareQuorum(known, down) : undefined;
   if (margin !== undefined) stdout.write(`${margin}\n`);
   const tolerance = flags.output === "table" ? toleranceLine(known) : undefined;

@@ -1,7 +1,6 @@
 /** Finds out from nodes' statuses whether a quorum runs. */
 
 import { quorumOf, validatorsText } from "../../wire/quorum.ts";
-import { stuckMs } from "../http/limits.ts";
 import { isTooStuckToVote } from "./commit-rate.ts";
 import { cutOffAmong } from "./cut-off.ts";
 import type { NodeStatus } from "./node-status.ts";
@@ -18,17 +17,6 @@ function countOf(answers: readonly NodeStatus[]): number {
 export function toleranceLine(all: readonly NodeStatus[]): string | undefined {
   const validators = countOf(validatorsIn(all).filter(({ starting }) => starting === undefined));
   return validators === 0 ? undefined : validatorsText(validators);
-}
-
-/**
- * Those of the nodes `unanswered` that have stopped: they gave no status, and a validator has long failed to reach them. Other peers may
- * still count such a node as connected, since they check only links on which they send.
- */
-export function frozenAmong(unanswered: readonly number[], all: readonly NodeStatus[]): number[] {
-  const lost = validatorsIn(all)
-    .flatMap(({ peers }) => peers)
-    .filter(({ silentMs = 0 }) => silentMs >= stuckMs);
-  return unanswered.filter((id) => lost.some((peer) => peer.id === id));
 }
 
 /** The ids of the validators that run, and of those among them that are cut off. `down`: ids of nodes that do not run. */

@@ -2,10 +2,10 @@
 
 import { z } from "zod";
 import type { ClientStatus } from "../../client/client-status.ts";
+import { stuckMs } from "../../cluster/http/limits.ts";
 import { isTooStuckToVote } from "../../cluster/status/commit-rate.ts";
 import { cutOffAmong } from "../../cluster/status/cut-off.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { frozenAmong } from "../../cluster/status/quorum-line.ts";
 import { faultLines } from "../../cluster/status/status-warnings.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
@@ -206,11 +206,12 @@ export function clusterView(
   };
 }
 
-/** The gateway's idle connection to such a node stays open. */
+/** Nodes that give no status, and that a peer has long failed to reach. The gateway's idle connection to such a node stays open. */
 function frozenIn(statuses: Statuses): number[] {
   const unanswered = [...statuses].filter(([, answer]) => !answer.ok).map(([id]) => id);
-  const known = [...statuses.values()].filter((answer) => answer.ok).map(({ value }) => value);
-  return frozenAmong(unanswered, known);
+  const links = [...statuses.values()].filter((answer) => answer.ok).flatMap(({ value }) => value.peers);
+  const lost = links.filter(({ silentMs = 0 }) => silentMs >= stuckMs).map(({ id }) => id);
+  return unanswered.filter((id) => lost.includes(id));
 }
 
 function isAbsent(status: NodeStatus): boolean {

@@ -51,13 +51,16 @@ test("a validator that nobody reaches is named, and does not count towards the q
 });
 
 test("two frozen followers cost the quorum, even of an idle cluster", async (t) => {
-  const { cluster, gateway } = await startFour(t);
+  const { cluster, urls, gateway } = await startFour(t);
   await settled(cluster);
   const leader = await cluster.leader();
   const frozen = [1, 2].map((step) => cluster.processes[(leader + step) % 4]?.child);
   for (const child of frozen) child?.kill("SIGSTOP");
   await untilStatus(cluster, /^NO QUORUM: 2 of 4 validators run.*exit 1/s);
   await untilConsole(gateway, /^Stopped: 1 more node/);
+  const running = [urls[leader], urls[(leader + 3) % 4]];
+  await untilPages(running, "/metrics", /^juno_has_quorum 0$/m);
+  await expectAlerts(t, lasting(await scrape(running)), ["JunoClusterStopped"], { among: 'severity="page"' });
   for (const child of frozen) child?.kill("SIGCONT");
   t.truthy(await untilStatus(cluster, noWarning));
 });

@@ -252,6 +252,13 @@ test("a dialer cuts off a peer that answers with too large a frame", async (t) =
   t.is(reasons[0], "frameTooLarge");
 });
 
+test("with idleCheckMs, a link is checked although it carries nothing", async (t) => {
+  const { listener } = await pull(t, address("tcp://127.0.0.1:0"));
+  const dialer = link(t, listener.address, { checkMs: 10, idleCheckMs: 20 });
+  await waitUntil("two checks were made", () => listener.stats().accepted >= 3);
+  t.like(dialer.stats(), { connected: true, sent: 0, reconnects: 0, failedDials: 0 });
+});
+
 test("second connections show that a silent peer can be reached, and cost a good link nothing", async (t) => {
   const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address, { checkMs: 10 });

@@ -4,7 +4,7 @@ import type { Environment } from "../../../config/settings/layers.ts";
 import { addPoll, type Commits, currentRate, isCurrent } from "../../status/commit-rate.ts";
 import type { NodeStatus } from "../../status/node-status.ts";
 import { printable } from "../../status/printable.ts";
-import { frozenAmong, missingQuorum } from "../../status/quorum-line.ts";
+import { missingQuorum } from "../../status/quorum-line.ts";
 import type { StatusRow } from "../../status/status-table.ts";
 import { statusWarnings, type Warnings } from "../../status/status-warnings.ts";
 import { childLog } from "./child-log.ts";
@@ -91,8 +91,7 @@ function terminalView({ names, env, stdout, pinned = [] }: ViewOptions): View {
 
 function quorumWarning(watched: readonly Watched[]): string[] {
   const known = watched.map(({ status, busy }) => status ?? busy?.last).filter((status) => status !== undefined);
-  const unanswered = watched.map(({ busy }) => busy?.last?.id).filter((id) => id !== undefined);
-  const line = missingQuorum(known, frozenAmong(unanswered, known));
+  const line = missingQuorum(known, []);
   return line === undefined ? [] : [line];
 }
 

@@ -1,7 +1,7 @@
 /** Answers of actors, and how a status is shown. */
 import test from "ava";
 import { askingOf } from "../../../cluster/status/actor-answers.ts";
-import { frozenAmong, missingQuorum } from "../../../cluster/status/quorum-line.ts";
+import { missingQuorum } from "../../../cluster/status/quorum-line.ts";
 import type { ActorStatus, Controls } from "../../../cluster/threads/boot.ts";
 import { actorNames } from "../../../cluster/threads/layout.ts";
 import { sampleStatus } from "../sample-status.ts";
@@ -78,16 +78,6 @@ test("a partition costs the quorum, but a broken link or a recent start does not
   const withUnreached = (uptimeMs: number) => [status(0, [1]), status(1, [0]), { ...status(2, [0, 1]), uptimeMs }];
   t.is(missingQuorum(withUnreached(4_999), [3]), undefined);
   t.regex(missingQuorum(withUnreached(5_000), [3]) ?? "", /^NO QUORUM/);
-});
-
-test("a node without a status is frozen once a validator has lost it for ten seconds", (t) => {
-  const lostFor = (silentMs) => [
-    sampleStatus({ id: 0, peers: [{ ...peer(2, false), silentMs }] }),
-    status(1, [0, 2, 3]),
-  ];
-  t.deepEqual(frozenAmong([2, 3], lostFor(9_999)), []);
-  t.deepEqual(frozenAmong([2, 3], lostFor(10_000)), [2]);
-  t.deepEqual(frozenAmong([3], lostFor(10_000)), []);
 });
 
 test("a stuck applier does not cost a validator's vote, but a stuck log does", (t) => {
