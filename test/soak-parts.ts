@@ -47,7 +47,7 @@ export const parts: readonly Part[] = [
       "node",
       "test/chaos/chaos.ts",
       "--minutes",
-      `${minutes}`,
+      `${Math.ceil(minutes)}`,
       "--scenarios",
       "100000",
       "--seed",
