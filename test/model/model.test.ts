@@ -1,11 +1,13 @@
 /** A short search: every invariant holds, the rare events are reached, and broken rules are found. */
 import test from "ava";
+import { addCommands, removeBatch } from "../../consensus/pacing/command-pool.ts";
 import { allMutants } from "../mutants/catalogue/all.ts";
 import { explorerWith } from "../mutants/load-mutant.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { configurations } from "./configurations.ts";
 import { explore } from "./explore.ts";
 import { replay, shorten } from "./replay.ts";
+import { cloneCore, entriesOf, firstWorld } from "./world.ts";
 
 const order = { depthMax: 60, seed: 1, restartEvery: 300 };
 
@@ -82,4 +84,12 @@ test("canary: the search finds nodes that never commit again", async (t) => {
   if (bounds === undefined || mutant === undefined) throw new Error("no configuration or mutant");
   const { counterexample } = (await explorerWith(mutant)).explore({ bounds, statesMax: 1000, ...order });
   t.regex(counterexample?.flaw ?? "", /^CommitsAgain/);
+});
+
+test("a command that is ordered in one world still waits in the others", (t) => {
+  const [{ core }] = firstWorld().nodes;
+  addCommands(core.pool, entriesOf(0, 0), 0, () => true);
+  const limits = { countMax: 1, bytesMax: 1000, workMax: 1000, isLast: () => false };
+  const order = () => removeBatch(cloneCore(core).pool, limits).rows.length;
+  t.deepEqual([order(), order()], [1, 1]);
 });

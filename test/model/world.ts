@@ -5,6 +5,7 @@
  */
 
 import { createBacklog } from "../../consensus/pacing/backlog.ts";
+import type { Waiting } from "../../consensus/pacing/command-pool.ts";
 import { createRounds } from "../../consensus/pacing/round-time.ts";
 import { createTurns, restoreLine, type Turns, waitingLines } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
@@ -244,14 +245,16 @@ export function cloneCore(core: State): State {
   const clients: State["pool"]["clients"] = new Map();
   for (const [id, client] of pool.clients) {
     const committed = { ...client.committed, runs: client.committed.runs.slice() };
-    clients.set(id, { ...client, requests: copyOf(client.requests), logged: copyOf(client.logged), committed });
+    const requests = new Map<number, Waiting>();
+    for (const [request, waiting] of client.requests) requests.set(request, { ...waiting });
+    clients.set(id, { ...client, requests, logged: copyOf(client.logged), committed });
   }
   return {
     ...core,
     sync: { ...core.sync },
     rounds: createRounds(),
     endedTerms: { planned: 0, failed: 0 },
-    pool: { ...pool, clients, turns: copyTurns(pool.turns) },
+    pool: { ...pool, clients, turns: copyTurns(pool.turns, clients) },
     backlog: createBacklog(),
     tail: { ...core.tail, segments: [...core.tail.segments] },
     timeouts: copyOf(core.timeouts),
@@ -275,10 +278,13 @@ function copyOf<Key, Value>(map: ReadonlyMap<Key, Value>): Map<Key, Value> {
   return copy;
 }
 
-function copyTurns<T>(turns: Turns<T>): Turns<T> {
-  const copy = createTurns<T>(turns.quantum);
+/** The core changes waiting commands in place, so the lines get the copies that `clients` has. */
+function copyTurns(turns: Turns<Waiting>, clients: State["pool"]["clients"]): Turns<Waiting> {
+  const copy = createTurns<Waiting>(turns.quantum);
   for (const line of waitingLines(turns)) {
-    const own = { ...line, items: line.items.slice(), next: undefined };
+    const requests = clients.get(line.client)?.requests;
+    const items = line.items.map((waiting) => (waiting?.gone === false ? requests?.get(waiting.request) : waiting));
+    const own = { ...line, items, next: undefined };
     copy.lines.set(own.client, own);
     restoreLine(copy, own);
   }
