@@ -121,7 +121,8 @@ async function runFault(fault: Fault, layout: string): Promise<Result> {
   let before = await watch(cluster, nodes, leader, 0);
   const culprit = faulty && (faulty === "leader" ? leader : (leader + 1) % nodes.length);
   if (culprit !== undefined) writeFileSync(faultFileOf(culprit), "");
-  if (withoutQuorum) for (const node of [2, 3]) await cluster.end(node, "SIGKILL");
+  // The leader ends last, or the other three could begin a new term between the two kills.
+  if (withoutQuorum) for (const node of leader === 2 ? [3, 2] : [2, 3]) await cluster.end(node, "SIGKILL");
   const act = await begin?.({ cluster, client, raw, others, leader });
   if (overloadsFirst) {
     leader = await cluster.leader();
