@@ -74,7 +74,7 @@ export const parts: readonly Part[] = [
   {
     name: "lasting loads",
     share: 1,
-    // Memory takes minutes to level off, under each of eight loads.
+    // Memory takes minutes to level off, under each load.
     extraMinutes: 45,
     command: () => ["env", "TEST_LOAD_SECONDS=300", "npx", "ava", "--timeout=10h", "test/e2e/lasting-loads.test.ts"],
   },
