@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from "ava";
 import { faultyMax } from "../../wire/quorum.ts";
 import { cases, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
-import { describeWorst, play, type Strategy, searchWorst, sendSteadily, unnoticedMs } from "./worst-leader.ts";
+import { describeWorst, play, type Strategy, searchWorst, sendSteadily } from "./worst-leader.ts";
 
 const never = Number.POSITIVE_INFINITY;
 const forAll = (choice: string, ms: number): Strategy =>
@@ -104,10 +104,11 @@ for (const [name, strategy] of Object.entries(starving)) {
   });
 }
 
+// A command becomes late after ten ticks (`latePart`), and here each takes 23 ms longer.
 test("if followers miss 70 % of their ticks, a leader can stay while it adds between 500 and 730 ms on average", (t) => {
   const strategy = { ...ignoresClients, ...forAll("relay from", 340), tickDelayMs: 23 };
   const { meanIfKeptMs } = play(strategy, 15_000);
-  t.true(meanIfKeptMs > 500 && meanIfKeptMs < 500 + unnoticedMs(strategy), `${meanIfKeptMs} ms`);
+  t.true(meanIfKeptMs > 500 && meanIfKeptMs < 730, `${meanIfKeptMs} ms`);
 });
 
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {

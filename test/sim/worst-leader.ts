@@ -204,12 +204,7 @@ function mutate(strategy: Strategy, random: Random): Strategy {
 
 export type Worst = { readonly strategy: Strategy; readonly ms: number };
 
-/** A command becomes late after ten ticks (`latePart`), so slow ticks let a leader keep each one this much longer unnoticed. */
-export function unnoticedMs({ tickDelayMs = 0 }: Strategy): number {
-  return 10 * tickDelayMs;
-}
-
-/** Hill climbing for both measures at once, from `starts`. The mean leaves out `unnoticedMs`. */
+/** Hill climbing for both measures at once, from `starts`. */
 export function searchWorst(
   { runs, seed, forMs }: { readonly runs: number; readonly seed: number; readonly forMs: number },
   starts: readonly Strategy[] = [],
@@ -221,8 +216,7 @@ export function searchWorst(
     const strategy = starts[run] ?? mutate(parent, random);
     const { longestMs, meanIfKeptMs } = play(strategy, forMs);
     if (longestMs >= worst.longest.ms) worst.longest = { strategy, ms: longestMs };
-    const meanMs = Math.max(0, meanIfKeptMs - unnoticedMs(strategy));
-    if (meanMs >= worst.meanIfKept.ms) worst.meanIfKept = { strategy, ms: meanMs };
+    if (meanIfKeptMs >= worst.meanIfKept.ms) worst.meanIfKept = { strategy, ms: meanIfKeptMs };
   }
   return worst;
 }
@@ -236,6 +230,6 @@ if (import.meta.main) {
   const [runs = 300, seed = 1] = process.argv.slice(2).map(Number);
   const { longest, meanIfKept } = searchWorst({ runs, seed, forMs: 60_000 });
   console.log(
-    `longest wait: ${describeWorst(longest)}\nhighest mean under a leader that stays, less ten tick delays: ${describeWorst(meanIfKept)}`,
+    `longest wait: ${describeWorst(longest)}\nhighest mean under a leader that stays: ${describeWorst(meanIfKept)}`,
   );
 }
