@@ -1,6 +1,6 @@
 /**
- * Catching up. A node that learns of a certificate for entries that it does not have fetches them from those who
- * signed. Every answer ends in a certificate, so its sender need not be trusted.
+ * Catching up. A node that learns of a certificate for entries that it does not have fetches them, first from those
+ * who signed. Every answer ends in a certificate, so its sender need not be trusted.
  * Source: docs/internals/catching-up.md, SYNC.
  */
 import type { Write } from "../../wire/durable.ts";
@@ -35,18 +35,18 @@ export function knownIndex({ tail, pendingCommit, sync }: State): number {
   return Math.max(tail.base, pendingCommit?.index ?? 0, sync.aheadIndex);
 }
 
-/** Asks one of the signers of a pending commit certificate, a different one each time. */
+/** Asks for the entries of a pending commit certificate, a different node each time. */
 export function fetchIfDue(state: State): Effect[] {
   const { pendingCommit } = state;
   if (pendingCommit === undefined || !mayAsk(state)) return [];
   return fetch(state, pendingCommit);
 }
 
+/** A node may have no link to any signer. So when all signers have been silent, it asks the other validators too. */
 function fetch(state: State, pending: Certificate): Effect[] {
-  return askOneOf(
-    state,
-    pending.endorsements.map((one) => one.node),
-  );
+  const signers = pending.endorsements.map((endorsement) => endorsement.node);
+  const hasTriedAll = state.sync.fetchFailures >= signers.length;
+  return askOneOf(state, hasTriedAll ? state.validators : signers);
 }
 
 /**

@@ -141,4 +141,12 @@ export const linkMutants: readonly Mutant[] = [
     replace: "",
     ...fixed,
   },
+  {
+    name: "asks-only-signers",
+    breaks: "a validator that lacks the entries of a commit asks only those that signed it",
+    file: "consensus/catch-up/sync.ts",
+    find: "hasTriedAll ? state.validators : signers",
+    replace: "signers",
+    ...fixed,
+  },
 ];
