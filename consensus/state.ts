@@ -161,6 +161,8 @@ export type State = {
   readonly answers: Map<NodeId, { readonly term: Term; readonly signature: Signature }>;
   /** When this node last answered a TO, by `answerKey`. */
   readonly answeredTick: Map<string, number>;
+  /** For each peer, the highest term of its TOs that were due an answer. */
+  readonly highestAsked: Map<NodeId, Term>;
   /** Requests of candidates whose rank is not due yet. */
   readonly heldVotes: Map<NodeId, RequestVote>;
   /** The tick until which each peer has used up its share of long answers. */
@@ -238,6 +240,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     timeouts: new Map(),
     answers: new Map(),
     answeredTick: new Map(),
+    highestAsked: new Map(),
     heldVotes: new Map(),
     servedTick: new Map(),
     tick,

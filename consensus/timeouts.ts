@@ -153,20 +153,31 @@ function answerTimeout(state: State, { node, term }: Timeout): Effect[] {
   const { self, heartbeatTicks } = state.config;
   // TOs of nodes that asked for the current term may arrive a little late.
   const enteredTick = term === state.term ? state.enteredTick : 0;
-  const key = answerKey(node, term);
+  if (term > (state.highestAsked.get(node) ?? 0)) state.highestAsked.set(node, term);
+  const key = answerKey(state, node, term);
   const quiet = Math.max(enteredTick, state.answeredTick.get(key) ?? 0) + heartbeatTicks;
   if (node === self || state.tick < quiet) return [];
   state.answeredTick.set(key, state.tick);
   const answer = send({ kind: "body", to: [node], body: { $case: "timeout", value: { term, node: self } } });
-  return term > state.term ? [answer] : [answer, ...showTerm(state, node)];
+  return term > state.term ? [answer] : [answer, ...showTermIfDue(state, node)];
+}
+
+/** The RV is the same whichever TO is answered, and costs its receiver a quorum's signatures to verify. */
+function showTermIfDue(state: State, node: NodeId): Effect[] {
+  const key = `${node} shown`;
+  if (state.tick < (state.answeredTick.get(key) ?? 0) + state.config.heartbeatTicks) return [];
+  const effects = showTerm(state, node);
+  if (effects.length > 0) state.answeredTick.set(key, state.tick);
+  return effects;
 }
 
 /**
- * TOs with the same key share one answer in each heartbeat. Each term of a call has its own key, since a liar could otherwise replay
- * another TO of the caller just before each call, and so use up its answer.
+ * TOs with the same key share one answer in each heartbeat. Each term of a call has its own key, and so has the peer's highest term.
+ * A liar could otherwise replay an old TO of the peer just before each new one, and so use up its answer.
  */
-export function answerKey(node: NodeId, term: Term): string {
-  return `${node} ${term <= callTermMax ? term : "later"}`;
+export function answerKey({ highestAsked }: State, node: NodeId, term: Term): string {
+  const later = term < (highestAsked.get(node) ?? 0) ? "old" : "highest";
+  return `${node} ${term <= callTermMax ? term : later}`;
 }
 
 /** The (f+1)-th highest term in the recent TOs of others: at least one honest node asks for it. */

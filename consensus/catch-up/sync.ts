@@ -42,7 +42,7 @@ export function fetchIfDue(state: State): Effect[] {
   return fetch(state, pendingCommit);
 }
 
-/** A node may have no link to any signer. So when all signers have been silent, it asks the other validators too. */
+/** A node may have no link to any signer. So after as many failed requests as there are signers, it asks all validators. */
 function fetch(state: State, pending: Certificate): Effect[] {
   const signers = pending.endorsements.map((endorsement) => endorsement.node);
   const hasTriedAll = state.sync.fetchFailures >= signers.length;
@@ -72,8 +72,9 @@ export function askIfStalled(state: State): Effect[] {
   const leader = state.role.kind === "follower" ? state.role.leader : undefined;
   const lacksOnlyVotes = isBehind && !isLacking && !state.sync.isCutOff;
   const isFirst = lacksOnlyVotes && state.sync.fetchFailures === 0;
-  const asksLeader = leader !== undefined && isFirst && !exchangesCertificates(state, leader);
-  return askOneOf(state, asksLeader ? [leader] : state.validators);
+  if (leader === undefined || !isFirst) return askOneOf(state, state.validators);
+  const followers = state.validators.filter((node) => node !== leader);
+  return askOneOf(state, exchangesCertificates(state, leader) ? followers : [leader]);
 }
 
 /**
@@ -95,7 +96,9 @@ function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
   const node = nextPeer(state, nodes);
   state.sync.fetchFailures++;
   if (node === undefined) return [];
-  return ask(state, node, (commitIndexOf(state) + 1) as LogIndex, undefined);
+  // All requests share one back-off, so this one may take the place of a candidate's own request for a lock.
+  const sought = state.role.kind === "candidate" ? state.role.seeking : undefined;
+  return ask(state, node, (commitIndexOf(state) + 1) as LogIndex, sought && pointOf(state, sought));
 }
 
 /**

@@ -71,14 +71,15 @@ test("rounds that are always slow cause no repeats, and quick ones bring quick r
 });
 
 test("a stalled follower asks the leader first, unless the leader passes it every certificate anyway", (t) => {
-  const firstRequest = (throughLeaderFrom: number) => {
+  const firstRequest = (throughLeaderFrom: number, leader = 3) => {
     const state = core({ throughLeaderFrom });
-    greet(state, 3, throughLeaderFrom);
-    step(state, append(state, 1, 3, [1], { proof: proof(1, 3) }));
+    greet(state, leader, throughLeaderFrom);
+    step(state, append(state, 1, leader, [1], { proof: proof(1, leader) }));
     return messages(ticks(state, 20)).find((text) => text.startsWith("SYNC"));
   };
   t.regex(firstRequest(0) ?? "", /to 3$/);
   t.regex(firstRequest(1) ?? "", /to 1$/);
+  t.regex(firstRequest(1, 1) ?? "", /to 2$/);
 });
 
 test("a peer that connects gets the open votes at once", (t) => {

@@ -231,6 +231,7 @@ export function calm(core: State): State {
   core.sync.aheadIndex = core.tail.base;
   core.tail.recent = { from: core.tail.base, hash: core.tail.baseHash, parts: [] };
   if (core.answeredTick.size > 0) core.answeredTick.clear();
+  if (core.highestAsked.size > 0) core.highestAsked.clear();
   core.random = 1;
   for (const [node, one] of core.timeouts) core.timeouts.set(node, { ...one, tick: core.tick });
   const { role } = core;
@@ -267,6 +268,7 @@ export function cloneCore(core: State): State {
     timeouts: copyOf(core.timeouts),
     answers: copyOf(core.answers),
     answeredTick: new Map(),
+    highestAsked: new Map(),
     heldVotes: copyOf(core.heldVotes),
     servedTick: new Map(),
     role:

@@ -169,7 +169,7 @@ function noteConsensus(seen: Book, node: SimNode, was: Seen, core: State, mail: 
   const { kind } = mail;
   if (kind === "nack" && core.role.kind === "leader") hit(seen, "a complaint of a follower reaches its leader");
   if (kind === "requestVoteResponse" && mail.value.term < core.term) hit(seen, "a vote comes after its term");
-  if (kind === "timeout" && core.answeredTick.get(answerKey(mail.value.node, mail.value.term)) === core.tick) {
+  if (kind === "timeout" && core.answeredTick.get(answerKey(core, mail.value.node, mail.value.term)) === core.tick) {
     hit(seen, "a node behind is answered a timeout");
   }
   const changed = was.term !== core.term;

@@ -149,4 +149,28 @@ export const linkMutants: readonly Mutant[] = [
     replace: "signers",
     ...fixed,
   },
+  {
+    name: "lock-asked-for-once",
+    breaks: "a candidate's requests for commits crowd out those for the lock that it needs",
+    file: "consensus/catch-up/sync.ts",
+    find: "sought && pointOf(state, sought)",
+    replace: "undefined",
+    ...fixed,
+  },
+  {
+    name: "replay-silences-request",
+    breaks: "a replayed TO uses up the answer that its signer's newest TO needs",
+    file: "consensus/timeouts.ts",
+    find: "term < (highestAsked.get(node) ?? 0)",
+    replace: "false",
+    ...fixed,
+  },
+  {
+    name: "term-shown-with-each-answer",
+    breaks: "replayed TOs make a node send its timeout certificate several times in a heartbeat",
+    file: "consensus/timeouts.ts",
+    find: "effects.length > 0",
+    replace: "false",
+    ...fixed,
+  },
 ];
