@@ -128,7 +128,7 @@ export function candidacyIfDue(state: State): Effect[] {
   const writes = restoreLockChain(state).map((write): Effect => ({ kind: "write", write, release: [] }));
   const lock = pointOf(state, state.lock);
   const { suspicion } = role;
-  state.role = { kind: "candidate", lock, grants: new Map(), askedTick: state.tick, seeking: undefined, suspicion };
+  state.role = { kind: "candidate", lock, grants: new Map(), askedTick: state.tick, shownLocks: new Map(), suspicion };
   const text = `becoming candidate in term ${state.term} with lock (${lock.term}, ${lock.index})`;
   return [{ kind: "note", level: "info", text }, ...writes, ...askForVotes(state, lock)];
 }
@@ -246,9 +246,16 @@ export function onRequestVoteResponse(state: State, response: RequestVoteRespons
   if (voterLock === undefined || voterLock.index < commitIndexOf(state)) return [];
   if (comparePoints(voterLock, pointOf(state, state.lock)) <= 0) return [];
   if (holds(state, voterLock)) return raiseLock(state, voterLock);
-  if (role.seeking !== undefined && comparePoints(voterLock, role.seeking) <= 0) return [];
-  role.seeking = voterLock;
-  return [requestChain(state, voter, voterLock)];
+  const isHighest = [...role.shownLocks.values()].every((shown) => comparePoints(voterLock, shown) > 0);
+  const before = role.shownLocks.get(voter);
+  if (before === undefined || comparePoints(voterLock, before) > 0) role.shownLocks.set(voter, voterLock);
+  return isHighest ? [requestChain(state, voter, voterLock)] : [];
+}
+
+/** The lock whose entries a candidate asks `node` for. A peer serves only its own lock, which is the one that it has shown. */
+export function lockSoughtFrom({ role }: State, node: NodeId): Certificate | undefined {
+  if (role.kind !== "candidate") return undefined;
+  return role.shownLocks.get(node) ?? [...role.shownLocks.values()].sort(comparePoints).at(-1);
 }
 
 /** Asks `node` for the log up to a lock that it showed. */
@@ -273,7 +280,7 @@ export function raiseLock(state: State, lock: Certificate): Effect[] {
   role.lock = pointOf(state, lock);
   role.grants.clear();
   role.askedTick = state.tick;
-  if (role.seeking !== undefined && comparePoints(role.seeking, lock) <= 0) role.seeking = undefined;
+  for (const [voter, shown] of role.shownLocks) if (comparePoints(shown, lock) <= 0) role.shownLocks.delete(voter);
   return [...effects, ...askForVotes(state, role.lock)];
 }
 
@@ -286,8 +293,9 @@ export function repeatCandidacy(state: State): Effect[] {
   const others = state.validators.filter((node) => node !== config.self);
   const effects: Effect[] = [{ kind: "write", write: {}, release }];
   const node = others[state.sync.fetchAttempts % Math.max(1, others.length)];
-  if (role.seeking === undefined || node === undefined || !mayAsk(state)) return effects;
-  return [...effects, requestChain(state, node, role.seeking)];
+  if (node === undefined || !mayAsk(state)) return effects;
+  const sought = lockSoughtFrom(state, node);
+  return sought === undefined ? effects : [...effects, requestChain(state, node, sought)];
 }
 
 function send(message: Outgoing): Effect {

@@ -118,8 +118,8 @@ export type Candidate = {
   lock: Point;
   readonly grants: Map<NodeId, Signature>;
   askedTick: number;
-  /** A higher lock that a voter showed and whose entries this node is fetching. */
-  seeking: Certificate | undefined;
+  /** The higher lock that each voter has shown. A liar may withhold the entries of the highest, so this node accepts any. */
+  readonly shownLocks: Map<NodeId, Certificate>;
 };
 
 export type Leader = {

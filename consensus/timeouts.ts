@@ -150,12 +150,14 @@ export function joinOthers(state: State): Effect[] {
  * Otherwise a node that never got a term's certificate would lack the votes of those that are ahead, forever.
  */
 function answerTimeout(state: State, { node, term }: Timeout): Effect[] {
-  const { self, heartbeatTicks } = state.config;
+  const { self, heartbeatTicks, electionTimeoutTicksMin } = state.config;
   // TOs of nodes that asked for the current term may arrive a little late.
   const enteredTick = term === state.term ? state.enteredTick : 0;
   if (term > (state.highestAsked.get(node) ?? 0)) state.highestAsked.set(node, term);
   const key = answerKey(state, node, term);
-  const quiet = Math.max(enteredTick, state.answeredTick.get(key) ?? 0) + heartbeatTicks;
+  // Answers are TOs too. On a slow link, two nodes would otherwise go on answering each other for terms that are long over.
+  const pauseTicks = isOld(state, node, term) ? electionTimeoutTicksMin / 2 : heartbeatTicks;
+  const quiet = Math.max(enteredTick + heartbeatTicks, (state.answeredTick.get(key) ?? -pauseTicks) + pauseTicks);
   if (node === self || state.tick < quiet) return [];
   state.answeredTick.set(key, state.tick);
   const answer = send({ kind: "body", to: [node], body: { $case: "timeout", value: { term, node: self } } });
@@ -172,12 +174,17 @@ function showTermIfDue(state: State, node: NodeId): Effect[] {
 }
 
 /**
- * TOs with the same key share one answer in each heartbeat. Each term of a call has its own key, and so has the peer's highest term.
+ * TOs with the same key share one answer. Each term of a call has its own key, and so has the peer's highest term.
  * A liar could otherwise replay an old TO of the peer just before each new one, and so use up its answer.
  */
-export function answerKey({ highestAsked }: State, node: NodeId, term: Term): string {
-  const later = term < (highestAsked.get(node) ?? 0) ? "old" : "highest";
+export function answerKey(state: State, node: NodeId, term: Term): string {
+  const later = isOld(state, node, term) ? "old" : "highest";
   return `${node} ${term <= callTermMax ? term : later}`;
+}
+
+/** True if this TO is no call, and its signer has asked about a higher term before. */
+function isOld({ highestAsked }: State, node: NodeId, term: Term): boolean {
+  return term > callTermMax && term < (highestAsked.get(node) ?? 0);
 }
 
 /** The (f+1)-th highest term in the recent TOs of others: at least one honest node asks for it. */

@@ -8,7 +8,7 @@ import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import type { Certificate, LogIndex, NodeId, Point, SyncRequest, Term } from "../../wire/types.ts";
 import { conflictsWithCommit, retryPending } from "../certify.ts";
 import { isActive } from "../change.ts";
-import { enterTerm, raiseLock } from "../election.ts";
+import { enterTerm, lockSoughtFrom, raiseLock } from "../election.ts";
 import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
 import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
@@ -42,7 +42,7 @@ export function fetchIfDue(state: State): Effect[] {
   return fetch(state, pendingCommit);
 }
 
-/** A node may have no link to any signer. So after as many failed requests as there are signers, it asks all validators. */
+/** A node may have no link to any signer. So after one failed request for each signer, it asks all validators. */
 function fetch(state: State, pending: Certificate): Effect[] {
   const signers = pending.endorsements.map((endorsement) => endorsement.node);
   const hasTriedAll = state.sync.fetchFailures >= signers.length;
@@ -97,7 +97,7 @@ function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
   state.sync.fetchFailures++;
   if (node === undefined) return [];
   // All requests share one back-off, so this one may take the place of a candidate's own request for a lock.
-  const sought = state.role.kind === "candidate" ? state.role.seeking : undefined;
+  const sought = lockSoughtFrom(state, node);
   return ask(state, node, (commitIndexOf(state) + 1) as LogIndex, sought && pointOf(state, sought));
 }
 
@@ -172,7 +172,7 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
 
 /** Whether this node is a candidate that fetches the entries of this lock. */
 function isSought({ role }: State, lock: Certificate): boolean {
-  return role.kind === "candidate" && role.seeking !== undefined && comparePoints(lock, role.seeking) === 0;
+  return role.kind === "candidate" && [...role.shownLocks.values()].some((shown) => comparePoints(lock, shown) === 0);
 }
 
 /** Keeps a part that ends before its certificate, and asks the same node for the next. */

@@ -246,9 +246,9 @@ function certificateMoves(moves: Move[], node: NodeId, { core }: HonestNode, sur
     moves.push({ node, text: `CC ${shown(point)}`, event: { kind: "committed", certificate: certificateOf(point) } });
     syncMove(moves, node, core, { $case: "commit", value: certificateOf(point) }, known);
   }
-  if (core.role.kind === "candidate" && core.role.seeking !== undefined) {
-    syncMove(moves, node, core, { $case: "replication", value: core.role.seeking }, known);
-  }
+  if (core.role.kind !== "candidate") return;
+  for (const value of core.role.shownLocks.values())
+    syncMove(moves, node, core, { $case: "replication", value }, known);
 }
 
 function syncMove(
@@ -295,7 +295,7 @@ function playOrThrow(world: World, move: Move, known: Known, cache: OutcomeCache
   const said = withSaid(world.said, node, messages);
   const bit = 1 << node;
   const kept = after.core.term === before.core.term ? world.refused : world.refused & ~bit;
-  const seeks = after.core.role.kind === "candidate" && after.core.role.seeking !== undefined;
+  const seeks = after.core.role.kind === "candidate" && after.core.role.shownLocks.size > 0;
   const refused = seeks ? kept | bit : kept;
   const crashes = tornAfter === undefined ? world.crashes : world.crashes + 1;
   return { world: { nodes: world.nodes.with(node, after), said, refused, crashes }, flaw, accused };

@@ -151,10 +151,10 @@ export function goalsOf(before: World, world: World, { lies }: Bounds): string[]
       goals.push("a displaced suffix is proposed again");
     }
     if (core.acknowledged === nothingMore) goals.push("a commit displaces what was acknowledged");
-    if (core.role.kind === "candidate" && core.role.seeking !== undefined)
+    if (core.role.kind === "candidate" && core.role.shownLocks.size > 0)
       goals.push("a candidate is refused for its lock");
-    const sought = was.core.role.kind === "candidate" && was.core.role.seeking !== undefined;
-    if (sought && core.role.kind === "candidate" && core.role.seeking === undefined)
+    const sought = was.core.role.kind === "candidate" && was.core.role.shownLocks.size > 0;
+    if (sought && core.role.kind === "candidate" && core.role.shownLocks.size === 0)
       goals.push("a refused candidate catches up");
     if (core.pendingCommit !== undefined) goals.push("a commit is known before its entry");
     if (was.core.vote?.term === core.term && world.crashes > before.crashes)

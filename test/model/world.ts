@@ -273,7 +273,7 @@ export function cloneCore(core: State): State {
     servedTick: new Map(),
     role:
       role.kind === "candidate"
-        ? { ...role, grants: copyOf(role.grants) }
+        ? { ...role, grants: copyOf(role.grants), shownLocks: copyOf(role.shownLocks) }
         : role.kind === "leader"
           ? { ...role, followers: new Map(), passing: new Map(), inFlight: [...role.inFlight] }
           : { ...followerOf(role.leader, role.lock), agreedIndex: role.agreedIndex },
@@ -454,7 +454,7 @@ function addRole(key: Fingerprint, role: State["role"]): void {
   } else if (role.kind === "candidate") {
     for (const { id } of members) key.add(Number(role.grants.has(id)));
     addPoint(key, role.lock);
-    addPoint(key, role.seeking);
+    for (const { id } of members) addPoint(key, role.shownLocks.get(id));
   } else if (role.kind === "leader") {
     key.add(role.inFlight.length);
     for (const index of role.inFlight) key.add(index);

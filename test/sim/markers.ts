@@ -237,7 +237,7 @@ function compareWork(seen: Book, id: number, was: Seen, core: State): void {
   }
   if (role.kind === "leader") seen.leading.set(id, term);
   else seen.leading.delete(id);
-  if (role.kind === "candidate" && role.seeking !== undefined && !seen.refused.has(id)) {
+  if (role.kind === "candidate" && role.shownLocks.size > 0 && !seen.refused.has(id)) {
     seen.refused.add(id);
     hit(seen, "a candidate is refused for its lock");
   }

@@ -173,4 +173,20 @@ export const linkMutants: readonly Mutant[] = [
     replace: "false",
     ...fixed,
   },
+  {
+    name: "seeks-only-highest-lock",
+    breaks: "a candidate asks every peer for the highest lock, whose entries a liar withholds",
+    file: "consensus/election.ts",
+    find: "role.shownLocks.get(node) ?? ",
+    replace: "",
+    ...fixed,
+  },
+  {
+    name: "old-terms-echo",
+    breaks: "TOs for old terms are answered in every heartbeat",
+    file: "consensus/timeouts.ts",
+    find: "isOld(state, node, term) ? electionTimeoutTicksMin / 2 : heartbeatTicks",
+    replace: "heartbeatTicks",
+    ...fixed,
+  },
 ];
