@@ -19,8 +19,8 @@ import { becomeLeader } from "./lead.ts";
 import { holds, holdsLockChain, restoreLockChain } from "./log.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import { awaitsAnswers, beginRollCall, callMissing, canWin } from "./roll-call.ts";
-import { commitIndexOf, comparePoints, followerOf, pointOf, rankOf, type State } from "./state.ts";
-import { beginBackoff, leaderGivesUp, mayAsk, restartTimer, scaled, seesProgress } from "./timers.ts";
+import { commitIndexOf, comparePoints, followerOf, leaderOf, pointOf, rankOf, type State } from "./state.ts";
+import { beginBackoff, extendTimer, leaderGivesUp, mayAsk, restartTimer, scaled, seesProgress } from "./timers.ts";
 
 /**
  * Enters a higher term. This promises never again to acknowledge, certify or vote for a lower one. It takes a timeout
@@ -133,6 +133,24 @@ export function candidacyIfDue(state: State): Effect[] {
   return [{ kind: "note", level: "info", text }, ...writes, ...askForVotes(state, lock)];
 }
 
+/** A hub waits for its rank, and voters that enter the term by its RV wait as long again. The third is for slow clocks. */
+const rankWaitsMax = 3;
+
+/**
+ * True while the candidate that this node supports, or else the first that it could support, still has its turn ahead.
+ * In a large cluster the last ranks come after an election timeout, and a hub with such a rank would lose term after term.
+ */
+export function awaitsTurn(state: State): boolean {
+  const { role, vote, heldVotes, config } = state;
+  if (leaderOf(state) !== undefined || state.askedTerm > state.term) return false;
+  const mayStand = role.kind === "follower" && state.timeoutCertificate !== undefined && canWin(state);
+  const candidates = vote === undefined ? [...heldVotes.keys(), ...(mayStand ? [config.self] : [])] : [vote.candidate];
+  if (candidates.length === 0) return false;
+  const rank = Math.min(...candidates.map((candidate) => rankOf(state, candidate, state.term)));
+  const turnTicks = rankWaitsMax * rank * scaled(state, config.candidateDelayTicks);
+  return state.tick < state.enteredTick + turnTicks + config.electionTimeoutTicksMin / 2;
+}
+
 /** True if a candidate of a lower rank has asked for this node's vote: it comes first anyway. */
 function holdsEarlierRequest(state: State): boolean {
   return [...state.heldVotes.keys()].some((candidate) => !ranksBehind(state, candidate));
@@ -240,6 +258,8 @@ export function onRequestVoteResponse(state: State, response: RequestVoteRespons
     role.grants.set(voter, signature);
     if (role.grants.size < state.quorum) return [];
     const endorsements = endorsementsOf(role.grants, state.quorum);
+    // The election may have used up the timer, and followers join at once if their leader asks for the next term.
+    if (state.askedTerm <= state.term) extendTimer(state);
     return becomeLeader(state, { term: state.term, leader: state.config.self, lock: role.lock, endorsements });
   }
   // A lock below the commit index belongs to an abandoned log: no quorum votes for it.
@@ -249,10 +269,11 @@ export function onRequestVoteResponse(state: State, response: RequestVoteRespons
   const isHighest = [...role.shownLocks.values()].every((shown) => comparePoints(voterLock, shown) > 0);
   const before = role.shownLocks.get(voter);
   if (before === undefined || comparePoints(voterLock, before) > 0) role.shownLocks.set(voter, voterLock);
-  return isHighest ? [requestChain(state, voter, voterLock)] : [];
+  // A liar that showed one higher lock after the other would otherwise be the only one that is ever asked.
+  return isHighest && before === undefined ? [requestChain(state, voter, voterLock)] : [];
 }
 
-/** The lock whose entries a candidate asks `node` for. A peer serves only its own lock, which is the one that it has shown. */
+/** A peer serves only its own lock. So a candidate asks `node` for the lock that it has shown, or else for the highest. */
 export function lockSoughtFrom({ role }: State, node: NodeId): Certificate | undefined {
   if (role.kind !== "candidate") return undefined;
   return role.shownLocks.get(node) ?? [...role.shownLocks.values()].sort(comparePoints).at(-1);

@@ -30,7 +30,14 @@ import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatFor, repeatVotesIfDue } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
-import { candidacyIfDue, decideHeldVotes, onRequestVote, onRequestVoteResponse, repeatCandidacy } from "./election.ts";
+import {
+  awaitsTurn,
+  candidacyIfDue,
+  decideHeldVotes,
+  onRequestVote,
+  onRequestVoteResponse,
+  repeatCandidacy,
+} from "./election.ts";
 import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
@@ -149,8 +156,8 @@ function onTick(state: State, lag: number): Effect[] {
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
-  if (state.tick >= state.deadlineTick || isLeaderGone(state) || isFirstLeaderMissing(state))
-    effects.push(...onTimerFired(state));
+  const isTimedOut = state.tick >= state.deadlineTick && !awaitsTurn(state);
+  if (isTimedOut || isLeaderGone(state) || isFirstLeaderMissing(state)) effects.push(...onTimerFired(state));
   return [...effects, ...watchLeader(state, lag), ...joinOthers(state)];
 }
 

@@ -7,6 +7,11 @@ export function restartTimer(state: State): void {
   state.deadlineTick = state.tick + scaled(state, drawTimeout(state));
 }
 
+/** Leaves at least the shortest timeout, doubled like the timer, before it fires. This does not count as progress. */
+export function extendTimer(state: State): void {
+  state.deadlineTick = Math.max(state.deadlineTick, state.tick + scaled(state, state.config.electionTimeoutTicksMin));
+}
+
 /** Stops the election timer for this tick. */
 export function pauseTimer(state: State): void {
   state.restartedTick++;

@@ -152,6 +152,38 @@ test("the entries up to a lock also come in parts, from the log and from the dis
   return undefined;
 });
 
+/** A candidate, and a function by which a voter refuses it with a lock at this index. */
+function refused() {
+  const state = core({ bounds });
+  for (const node of [1, 2, 3] as NodeId[])
+    step(state, { kind: "timeout", value: { term: 4 as Term, node }, signature });
+  const lockAt = (index: number) =>
+    certificate(1, index, chainAfter(state, 0, genesis, commands(requestsTo(index), 1)));
+  const refuse = (voter: number, index: number): string[] => {
+    const refusal = { term: 4 as Term, voter: voter as NodeId, candidate: 0 as NodeId, lock: point(0, 0, genesis) };
+    const value = { ...refusal, granted: false, voterLock: lockAt(index) };
+    return messages(step(state, { kind: "requestVoteResponse", value, signature }));
+  };
+  return { state, lockAt, refuse };
+}
+
+test("a liar cannot hold a candidate's request by showing ever higher locks", (t) => {
+  const { refuse } = refused();
+  t.like(refuse(1, 5), { length: 1 });
+  t.deepEqual(refuse(1, 6), []);
+  t.like(refuse(2, 7), { length: 1 }, "another voter is asked at once");
+});
+
+test("a liar cannot hold a candidate's request by repeating a part", (t) => {
+  const { state, lockAt, refuse } = refused();
+  refuse(1, 10);
+  const end = { $case: "replication", value: lockAt(10) } as const;
+  const header = { node: 1 as NodeId, prevIndex: 0 as LogIndex, prevHash: genesis, end };
+  const first: Event = { kind: "syncResponse", header, entries: commands(requestsTo(4), 1) };
+  t.like(questions(step(state, first)), [{ fromIndex: 5 }]);
+  t.deepEqual(step(state, first), []);
+});
+
 test("a leader's uncommitted entries fit into one answer", (t) => {
   const state = leading({ bounds, windowBatches: 99, batchCommandsMax: 3 });
   step(state, { kind: "commands", entries: commands(requestsTo(30)) });

@@ -3,25 +3,23 @@ import { readFileSync } from "node:fs";
 import { replayScenario, scenariosOf } from "../consensus/scenario/replay-scenario.ts";
 import { idealCrypto } from "../sim/crypto.ts";
 import { breakLinks, flawOf } from "../sim/link-outage.ts";
-import { bothWays } from "../sim/link-sets.ts";
+import { bothWays, starAround } from "../sim/link-sets.ts";
 
 const file = "broken-links.txt";
 
 /** What breaks; undefined if nothing does. */
 export function runLinks(): { readonly invariant: string; readonly message: string } | undefined {
   // Node 2 leads at first. The first set leaves a star around node 1, and the second cuts node 0 off from the leader.
-  const star = bothWays(4, [
-    [0, 2],
-    [0, 3],
-    [2, 3],
-  ]);
-  for (const links of [star, bothWays(4, [[0, 2]])]) {
+  for (const links of [starAround(1, 4), bothWays(4, [[0, 2]])]) {
     const flaw = flawOf(breakLinks(links, 1), 2);
     if (flaw !== undefined) return { invariant: "CommitsWithAHub", message: flaw };
   }
   const scenarios = scenariosOf(readFileSync(new URL(`../consensus/scenarios/${file}`, import.meta.url), "utf8"));
   const differing = scenarios.find(({ text, above }) => !happens(text, above));
-  return differing && { invariant: "Scenario", message: `not as written: ${differing.name}` };
+  if (differing !== undefined) return { invariant: "Scenario", message: `not as written: ${differing.name}` };
+  // This is the slowest run. The hub's rank comes after the election timeout.
+  const flaw = flawOf(breakLinks(starAround(1, 16), 1), 4);
+  return flaw === undefined ? undefined : { invariant: "CommitsWithAHub", message: flaw };
 }
 
 function happens(text: string, above: number): boolean {

@@ -73,3 +73,9 @@ export function describeLinks(set: LinkSet): string {
   const shown = set.broken.filter(({ from, to }) => from < to || !isBroken(set, to, from));
   return shown.map(({ from, to }) => `${from}${isBroken(set, to, from) ? "-" : ">"}${to}`).join(" ");
 }
+
+/** Only the links of `hub` work. */
+export function starAround(hub: number, nodes: number): LinkSet {
+  const others = idsOf(nodes).filter((id) => id !== hub);
+  return { nodes, broken: others.flatMap((from) => others.filter((to) => to !== from).map((to) => ({ from, to }))) };
+}

@@ -3,7 +3,7 @@ import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
 import { cases, searchSeed } from "../search-size.ts";
 import { breakLinks, drawStop, flawOf, type Liar, pass, repairLinks, startOutage } from "./link-outage.ts";
-import { allLinkSets, describeLinks, drawLinkSet, hubsOf, idsOf } from "./link-sets.ts";
+import { allLinkSets, describeLinks, drawLinkSet, hubsOf, idsOf, starAround } from "./link-sets.ts";
 
 test("four nodes answer and keep up with every set of broken links that leaves a hub", (t) => {
   const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0);
@@ -25,6 +25,11 @@ for (const [nodes, isOneWay, count, pauseMax] of [
     }
   });
 }
+
+test("a hub wins in a large cluster although its rank comes after the election timeout", (t) => {
+  // Node 1 has the last rank but one in term 3.
+  t.is(flawOf(breakLinks(starAround(1, 22), searchSeed), 5), undefined);
+});
 
 const lies: Readonly<Record<string, Liar["withholds"]>> = {
   "its TOs": ({ $case }) => $case === "timeout",

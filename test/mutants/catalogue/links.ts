@@ -189,4 +189,20 @@ export const linkMutants: readonly Mutant[] = [
     replace: "heartbeatTicks",
     ...fixed,
   },
+  {
+    name: "term-ends-before-the-turn",
+    breaks: "the election timer fires before the hub's rank is due",
+    file: "consensus/step.ts",
+    find: " && !awaitsTurn(state)",
+    replace: "",
+    ...fixed,
+  },
+  {
+    name: "leader-keeps-a-spent-timer",
+    breaks: "a leader that was elected late gives up its term at once",
+    file: "consensus/election.ts",
+    find: "if (state.askedTerm <= state.term) extendTimer(state);",
+    replace: "",
+    ...fixed,
+  },
 ];
