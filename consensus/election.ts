@@ -141,12 +141,14 @@ const rankWaitsMax = 3;
  * In a large cluster the last ranks come after an election timeout, and a hub with such a rank would lose term after term.
  */
 export function awaitsTurn(state: State): boolean {
-  const { role, vote, heldVotes, config } = state;
-  if (leaderOf(state) !== undefined || state.askedTerm > state.term) return false;
-  const mayStand = role.kind === "follower" && state.timeoutCertificate !== undefined && canWin(state);
-  const candidates = vote === undefined ? [...heldVotes.keys(), ...(mayStand ? [config.self] : [])] : [vote.candidate];
+  const { role, term, vote, heldVotes, timeouts, config } = state;
+  // Without a timeout certificate, as after a restart, the vote may be from an election that is long over.
+  if (leaderOf(state) !== undefined || state.askedTerm > term || state.timeoutCertificate === undefined) return false;
+  const mayStand = role.kind === "follower" && canWin(state);
+  const supported = vote === undefined ? [...heldVotes.keys(), ...(mayStand ? [config.self] : [])] : [vote.candidate];
+  const candidates = supported.filter((candidate) => (timeouts.get(candidate)?.term ?? 0) <= term);
   if (candidates.length === 0) return false;
-  const rank = Math.min(...candidates.map((candidate) => rankOf(state, candidate, state.term)));
+  const rank = Math.min(...candidates.map((candidate) => rankOf(state, candidate, term)));
   const turnTicks = rankWaitsMax * rank * scaled(state, config.candidateDelayTicks);
   return state.tick < state.enteredTick + turnTicks + config.electionTimeoutTicksMin / 2;
 }

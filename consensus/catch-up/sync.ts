@@ -155,7 +155,7 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
   if (isPart && header.node !== sync.askedNode) return [];
   if (isPart && end.$case === "replication" && !isSought(state, certificate)) return [unusable(state, header)];
   // Each part postpones the next request, so a liar could repeat one to keep a candidate from asking others.
-  if (isPart && end.$case === "replication" && prevIndex + 1 !== sync.askedFrom) return [];
+  if (isPart && state.role.kind === "candidate" && prevIndex + 1 !== sync.askedFrom) return [];
   const held = sync.gathered?.node === header.node ? sync.gathered.segments : [];
   const answer = { prevHash, segment: chainEntries(state, prevIndex, prevHash, entries), certified: certificate };
   const collected = collect(held, { index: tail.base, hash: tail.baseHash }, answer, config.bounds);

@@ -175,13 +175,15 @@ test("a liar cannot hold a candidate's request by showing ever higher locks", (t
 });
 
 test("a liar cannot hold a candidate's request by repeating a part", (t) => {
-  const { state, lockAt, refuse } = refused();
-  refuse(1, 10);
-  const end = { $case: "replication", value: lockAt(10) } as const;
-  const header = { node: 1 as NodeId, prevIndex: 0 as LogIndex, prevHash: genesis, end };
-  const first: Event = { kind: "syncResponse", header, entries: commands(requestsTo(4), 1) };
-  t.like(questions(step(state, first)), [{ fromIndex: 5 }]);
-  t.deepEqual(step(state, first), []);
+  for (const $case of ["replication", "commit"] as const) {
+    const { state, lockAt, refuse } = refused();
+    refuse(1, 10);
+    const end = { $case, value: lockAt(10) };
+    const header = { node: 1 as NodeId, prevIndex: 0 as LogIndex, prevHash: genesis, end };
+    const first: Event = { kind: "syncResponse", header, entries: commands(requestsTo(4), 1) };
+    t.like(questions(step(state, first)), [{ fromIndex: 5 }]);
+    t.deepEqual(step(state, first), []);
+  }
 });
 
 test("a leader's uncommitted entries fit into one answer", (t) => {
