@@ -2,6 +2,7 @@
 import type { Event } from "../../consensus/protocol.ts";
 import { step } from "../../consensus/step.ts";
 import { lastHash, lastIndex } from "../../consensus/tail.ts";
+import { onTimerFired } from "../../consensus/timeouts.ts";
 import type { Entries } from "../../wire/entries.ts";
 import type { Certificate, Digest, NodeId, Point, RequestVote, Term } from "../../wire/types.ts";
 import { entriesBetween, noteChain } from "./chains.ts";
@@ -313,6 +314,8 @@ function runCore(
     core.deadlineTick = core.tick + 1;
     const due = core.tick > core.enteredTick;
     effects = step(core, { kind: "tick" });
+    // The model lets every node stand. One that cannot win waits for no turn, so its timer may fire at any time.
+    if (core.deadlineTick <= core.tick) effects = [...effects, ...onTimerFired(core)];
     // A tick of the timer is not yet the turn of the ranks behind the first.
     if (!due && core.tick === 1) core.tick = core.enteredTick;
   } else if (event === "due") {

@@ -70,7 +70,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
     ...[2, 15, 18, 52].map((seed) => ({ seed, options: formerOnly })),
-    ...[9, 10, 14].map((seed) => ({ seed, options: manyElections })),
+    ...[4, 9, 10, 14].map((seed) => ({ seed, options: manyElections })),
     { seed: 4, options: displacing },
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),

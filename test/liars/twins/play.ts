@@ -1,4 +1,5 @@
 /** Plays one scenario of twins on the simulator, invariants and healing included. */
+import { awaitsTurn } from "../../../consensus/election.ts";
 import { domainOf } from "../../../wire/domain.ts";
 import type { Adversary, Lair, Place } from "../../sim/adversary.ts";
 import { calm, type Options } from "../../sim/options.ts";
@@ -100,7 +101,8 @@ function drive(play: State, node: SimNode): void {
   const isOver = play.now() - sinceMs > roundMs;
   const isOpen = core.role.kind === "follower" && core.role.leader === undefined && core.backoff > 0;
   const until = isOver ? deadlineTick : isOpen ? deadlineTick - 1 : core.tick;
-  while (core.tick < until && node.actors?.consensus.core === core) tickNow(node);
+  const isWaiting = (): boolean => core.tick < until || (isOver && awaitsTurn(core));
+  while (isWaiting() && node.actors?.consensus.core === core) tickNow(node);
 }
 
 /** Whether the round of the sender's term lets this frame through. */
