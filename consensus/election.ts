@@ -137,7 +137,7 @@ export function candidacyIfDue(state: State): Effect[] {
 const rankWaitsMax = 3;
 
 /**
- * True while the candidate that this node supports, or else the first that it could support, still has its turn ahead.
+ * True while the candidate that this node supports, or else the first that it could support, may still win in its turn.
  * In a large cluster the last ranks come after an election timeout, and a hub with such a rank would lose term after term.
  */
 export function awaitsTurn(state: State): boolean {
@@ -147,8 +147,9 @@ export function awaitsTurn(state: State): boolean {
   const mayStand = role.kind === "follower" && canWin(state);
   const supported = vote === undefined ? [...heldVotes.keys(), ...(mayStand ? [config.self] : [])] : [vote.candidate];
   const candidates = supported.filter((candidate) => (timeouts.get(candidate)?.term ?? 0) <= term);
-  if (candidates.length === 0) return false;
-  const rank = Math.min(...candidates.map((candidate) => rankOf(state, candidate, term)));
+  if (candidates.length === 0 && vote !== undefined) return false;
+  // A node that knows no candidate waits for the last rank, since any validator may be the hub.
+  const rank = Math.min(state.validators.length - 1, ...candidates.map((candidate) => rankOf(state, candidate, term)));
   const turnTicks = rankWaitsMax * rank * scaled(state, config.candidateDelayTicks);
   return state.tick < state.enteredTick + turnTicks + config.electionTimeoutTicksMin / 2;
 }

@@ -25,10 +25,20 @@ test("the timer waits for half a timeout and three times the candidate's doubled
   t.is(ticksUntilGivingUp(holdingRequest()), 25 + 3 * 2 * 80);
 });
 
-test("the timer does not wait for a candidate that asks for the next term", (t) => {
+const candidateGivesUp = { kind: "timeout", value: { term: 2 as Term, node: candidate }, signature } as const;
+
+test("the timer does not wait for a candidate that has this node's vote and asks for the next term", (t) => {
   const state = holdingRequest();
-  step(state, { kind: "timeout", value: { term: 2 as Term, node: candidate }, signature });
-  t.true(ticksUntilGivingUp(state) <= 120);
+  ticks(state, 300);
+  t.is(state.vote?.candidate, candidate);
+  step(state, candidateGivesUp);
+  t.is(ticksUntilGivingUp(state), 1);
+});
+
+test("a node that has its vote and knows no candidate waits for the last rank", (t) => {
+  const state = holdingRequest();
+  state.heldVotes.clear();
+  t.is(ticksUntilGivingUp(state), 25 + 3 * 3 * 80);
 });
 
 test("the timer does not wait for a vote from before a restart", (t) => {

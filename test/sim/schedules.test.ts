@@ -63,3 +63,7 @@ test("a client learns of a change from the only validator left, which crashed wh
   const options = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
   t.is(simulate({ seed: 101, options, healMsMax: 30_000 }).failure, undefined);
 });
+
+test("a node may let go of its lock's entries once a later term has committed others", (t) => {
+  t.is(simulate({ seed: 9_501_630 }).failure, undefined);
+});

@@ -198,6 +198,8 @@ export function lockChainKept(): Invariant {
       if (actor !== "log" || mail.kind !== "drained") return;
       const { lock, commit } = node.disk.kept();
       if (lock === undefined || lock.index <= (commit?.index ?? 0)) return;
+      // As in `holdsLockChain`: a commit of a later term may have chosen another chain.
+      if (lock.term < (commit?.term ?? 0)) return;
       const own = node.disk.hashAt(lock.index);
       if (own !== undefined && sameBytes(own, lock.hash)) return;
       const last = node.disk.displaced().at(-1);
