@@ -29,7 +29,9 @@ test("a failing run is shrunk and saved; replayed, it breaks the same invariant 
   const seed = failingSeed({ options: rough, remember: forgetTerm });
   const tape = seededTape(seed, true);
   const first = simulate({ seed, options: rough, remember: forgetTerm, tape });
-  const small = shrink({ seed, options: rough, rest: { remember: forgetTerm }, budgetMs: 4_000, simulate });
+  // Shrinking ends by itself. With a budget, the result would depend on the machine's speed.
+  const budgetMs = Number.POSITIVE_INFINITY;
+  const small = shrink({ seed, options: rough, rest: { remember: forgetTerm }, budgetMs, simulate });
   if (small === undefined || first.failure === undefined) {
     t.fail("the run does not break twice");
     return;
