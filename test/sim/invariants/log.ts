@@ -182,6 +182,7 @@ export function leaderAppendOnly(): Invariant {
 
 /**
  * I08: a node can always propose the entries up to its lock: they are in its log or in the displaced suffix, on the disk too.
+ * The exception is a lock whose term is below that of the last commit, since nobody can be elected with it.
  */
 export function lockChainKept(): Invariant {
   const name = "LockChainKept";
@@ -198,7 +199,6 @@ export function lockChainKept(): Invariant {
       if (actor !== "log" || mail.kind !== "drained") return;
       const { lock, commit } = node.disk.kept();
       if (lock === undefined || lock.index <= (commit?.index ?? 0)) return;
-      // As in `holdsLockChain`: a commit of a later term may have chosen another chain.
       if (lock.term < (commit?.term ?? 0)) return;
       const own = node.disk.hashAt(lock.index);
       if (own !== undefined && sameBytes(own, lock.hash)) return;
