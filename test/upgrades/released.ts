@@ -17,8 +17,10 @@ export function unpackReleased(commit: string, folder: string): string {
   return join(folder, "cli/juno.ts");
 }
 
-/** Skips the test if the history lacks the commit. */
+/** Skips the test if git is missing, or the history lacks the commit. */
 export function testWith(commit: string, title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  if (spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root }).status === 0) test.serial(title, run);
+  const { status, error } = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root });
+  if (status === 0) test.serial(title, run);
+  else if (error !== undefined) test.skip(`${title} (skipped: git is not installed)`, run);
   else test.skip(`${title} (skipped: the git history lacks commit ${commit}; run git fetch --unshallow)`, run);
 }
