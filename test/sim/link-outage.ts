@@ -19,7 +19,7 @@ import {
   reachedFrom,
 } from "./link-sets.ts";
 
-import { beginStop, type SimNode } from "./sim-node.ts";
+import { beginStop, crash, type SimNode } from "./sim-node.ts";
 
 /** The longest election timeout. */
 export const timeoutMs = 2000;
@@ -123,6 +123,27 @@ export function flawOf({ pause, settledMs, lagMs }: AfterBreak, pauseMax: number
   return lagMs > 2 * timeoutMs ? `a validator is ${lagMs.toFixed(0)} ms behind` : undefined;
 }
 
+/**
+ * Breaks the links, and later stops the leader in an orderly way. Returns the longest wait from then on, in longest election timeouts,
+ * or NaN if the other validators have no hub.
+ */
+export function stopLeader(links: LinkSet, seed: number): number {
+  const outage = startOutage(links.nodes, seed);
+  const { cluster } = outage;
+  outage.setLinks(links);
+  pass(outage, 4 * timeoutMs);
+  const leader = cluster.leader();
+  if (hubsOf(links, [leader]).length === 0) return Number.NaN;
+  const stoppedMs = cluster.now();
+  beginStop(cluster.nodes[leader] as SimNode);
+  // The last message leaves before the process ends.
+  pass(outage, 2);
+  crash(cluster.nodes[leader] as SimNode);
+  // Longer than any bound on the pause, so that a halt exceeds it.
+  pass(outage, 12 * timeoutMs);
+  return Math.max(...waitsMs(outage, stoppedMs)) / timeoutMs;
+}
+
 /** Links without a hub stop the cluster for five minutes. Returns the time from their repair to the first answer, in longest timeouts. */
 export function repairLinks(links: LinkSet, seed: number): number {
   const outage = startOutage(links.nodes, seed);
@@ -176,6 +197,13 @@ if (import.meta.main) {
   );
   console.log("In longest election timeouts:");
   printRow("pause, 4 nodes, every set", everySet);
+  const stopped = withHub.flatMap((links) =>
+    seeds.slice(0, seeds.length / 10).map((seed) => run(links, seed, stopLeader)),
+  );
+  printRow(
+    "pause, 4 nodes, the leader is shut down",
+    stopped.filter(({ timeouts }) => !Number.isNaN(timeouts)),
+  );
   for (const [nodes, isOneWay] of [
     [4, true],
     [7, false],

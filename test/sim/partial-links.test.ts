@@ -2,13 +2,21 @@
 import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
 import { cases, searchSeed } from "../search-size.ts";
-import { breakLinks, drawStop, flawOf, type Liar, pass, repairLinks, startOutage } from "./link-outage.ts";
+import { breakLinks, drawStop, flawOf, type Liar, pass, repairLinks, startOutage, stopLeader } from "./link-outage.ts";
 import { allLinkSets, describeLinks, drawLinkSet, hubsOf, idsOf, starAround } from "./link-sets.ts";
 
 test("four nodes answer and keep up with every set of broken links that leaves a hub", (t) => {
   const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0);
   t.is(sets.length, 53);
   for (const links of sets) t.is(flawOf(breakLinks(links, searchSeed), 2), undefined, describeLinks(links));
+});
+
+test("four nodes replace a leader that is shut down next to broken links", (t) => {
+  const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0 && links.broken.length <= 4);
+  const runs = sets.map((links) => ({ links, pause: stopLeader(links, searchSeed) }));
+  const withHub = runs.filter(({ pause }) => !Number.isNaN(pause));
+  t.true(withHub.length >= 10);
+  for (const { links, pause } of withHub) t.true(pause <= 5, `a pause of ${pause} with ${describeLinks(links)}`);
 });
 
 for (const [nodes, isOneWay, count, pauseMax] of [
