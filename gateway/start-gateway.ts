@@ -38,6 +38,7 @@ import { resultProver } from "./commands/receipts.ts";
 import {
   closeRelayedClients,
   createRelayedClients,
+  hasWaitingCommands,
   type RelayedClients,
   relayConfig,
 } from "./commands/relayed-clients.ts";
@@ -66,6 +67,7 @@ import { memberRoutes } from "./routes/member-routes.ts";
 import { oldRoutes } from "./routes/old-routes.ts";
 import { probeRoutes } from "./routes/probe-routes.ts";
 import { signedRoutes } from "./routes/signed-routes.ts";
+import { type OwnStall, watchOwnStall } from "./watch-own-stall.ts";
 
 type Surroundings = {
   readonly env: Environment;
@@ -226,6 +228,7 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
     metrics,
     streams,
     https,
+    stall: opened.use(watchCommands(files.value, commands, relayedClients, replica.value)),
   }).map((route) => unlessForked(unlessOff(route, files.value.genesis), replica.value.progress));
   const serving: ServerOptions = {
     ...placeOf(config),
@@ -264,6 +267,21 @@ function whenToRestart(
     void replica.restart.then(resolve);
     opened.defer(watchClientKey(client, identity, replica.newest, () => resolve("its new key")));
   });
+}
+
+function watchCommands(
+  { client }: Files,
+  commands: Commands,
+  relayedClients: RelayedClients,
+  replica: ReplicaLink,
+): OwnStall {
+  // Only the client counts a flood's commands, and only `commands` counts those that are not signed yet.
+  const isWaiting = (): boolean =>
+    commands.underWay > 0 || commands.client.status().inFlight > 0 || hasWaitingCommands(relayedClients);
+  return watchOwnStall(
+    () => ({ commitIndex: knownIndexOf(replica), isWaiting: isWaiting() }),
+    client.client.timeoutScale,
+  );
 }
 
 function watchCertificate({ client }: Files, onNote: Surroundings["onNote"]): () => void {
@@ -324,6 +342,7 @@ type Parts = {
   /** Number of open streams. */
   readonly streams: () => number;
   readonly https: { readonly expiresMs: () => number } | undefined;
+  readonly stall: OwnStall;
 };
 
 /** Each file of routes has its line here, or in `replicaRoutes` if it reads the ledger. */
@@ -337,6 +356,7 @@ function routesOf({
   metrics,
   streams,
   https,
+  stall,
 }: Parts): readonly Route[] {
   const {
     client: { client: self },
@@ -374,6 +394,7 @@ function routesOf({
         clusterId,
         statuses: statusReader(nodes),
         client: client.status,
+        stalledMs: stall.stalledMs,
       },
       {
         client: self.id,

@@ -12,11 +12,12 @@ import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { markOldStore } from "../files/old-store.ts";
 import { durationsOf } from "../status/histogram.ts";
+import { createStallWatch } from "../status/stall.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
 import { clearQueue, createQueueTimes, watchQueue } from "./queue-times.ts";
-import { createStallWatch, stallFacts, watchStall } from "./stall-watch.ts";
+import { stallFacts, watchStall } from "./stall-watch.ts";
 import { startClock, stopClock, type TickClock, whileAwake } from "./tick-clock.ts";
 
 export function host({ setup, ports, notes }: Boot): ConsensusControl {

@@ -92,6 +92,8 @@ const batchBytesLimit = frameBytesMax - commandBytesMax - controlBytesMax - 1;
 /** A shorter delay makes small batches on one site, and a longer one adds latency between regions: docs/internals/batching.md, The defaults. */
 export const usualBatchDelayMs = 20;
 
+export const electionTimeoutMsDefault: readonly [number, number] = [1000, 2000];
+
 export const nodeKeys: SectionsOf<NodeConfigFile> = {
   node: {
     kind: "table",
@@ -173,7 +175,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         {
           min: 10,
           max: hour,
-          fallback: [1000, 2000],
+          fallback: electionTimeoutMsDefault,
         },
       ),
       candidateDelayMs: wholeNumber("How much longer a node waits before it becomes a candidate, for each rank.", {

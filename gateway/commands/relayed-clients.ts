@@ -119,6 +119,10 @@ export async function relayCommand(
   return waiting.agreed;
 }
 
+export function hasWaitingCommands({ connected }: RelayedClients): boolean {
+  return connected.values().some(({ waiting }) => waiting.size > 0);
+}
+
 export async function closeRelayedClients({ connected }: RelayedClients): Promise<void> {
   await Promise.all([...connected].map(([client, relayed]) => disconnect(connected, client, relayed)));
 }

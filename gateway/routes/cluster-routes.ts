@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { ClientStatus } from "../../client/client-status.ts";
 import { type Attendance, attendanceOf } from "../../cluster/status/attendance.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { faultLines } from "../../cluster/status/status-warnings.ts";
+import { faultLines, stallText } from "../../cluster/status/status-warnings.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
 import { hasKind, type Scopes, signerScopes } from "../callers/scopes.ts";
@@ -22,6 +22,8 @@ type Parts = {
   readonly clusterId: string;
   readonly statuses: () => Promise<Statuses>;
   readonly client: () => ClientStatus;
+  /** How long the gateway's own commands have waited without a commit, once that is a stall. */
+  readonly stalledMs: () => number | undefined;
 };
 
 /** The gateway itself. */
@@ -90,7 +92,9 @@ const clusterSchema = z.object({
     .array(z.array(z.int()))
     .describe("Pairs of ids of other validators that lack a connection in one direction or both."),
   stalled: z.boolean().describe("A quorum is connected, but commands have waited for long, and nothing commits."),
-  faults: z.array(z.string()).describe("Lasting faults that nodes report, in the words of `juno status`."),
+  faults: z
+    .array(z.string())
+    .describe("Lasting faults that nodes or this gateway report, in the words of `juno status`."),
   gateway: z
     .object({
       client: z.int().describe("The client whose key it has."),
@@ -169,7 +173,7 @@ function gatewayView(
 }
 
 export function clusterView(
-  { name: clusterName, validators: present, clusterId, client }: Omit<Parts, "genesisText">,
+  { name: clusterName, validators: present, clusterId, client, stalledMs }: Omit<Parts, "genesisText">,
   statuses: Statuses,
 ): ClusterView {
   const connected = new Map(client().validators.map((one) => [one.id, one.connected]));
@@ -186,7 +190,7 @@ export function clusterView(
   const up = nodes.filter((node) => node.up).length;
   const known = nodes.flatMap(({ status }) => (status === null ? [] : [status]));
   const faulty = faultyMax(validators);
-  const { faultsLeft, ...faults } = faultsOf(nodes, statuses);
+  const { faultsLeft, ...faults } = faultsOf(nodes, statuses, stalledMs());
   return {
     name: clusterName,
     cluster: clusterId,
@@ -211,7 +215,7 @@ export function clusterView(
 
 type Faults = Pick<ClusterView, "faultsLeft" | "cutOff" | "brokenLinks" | "stalled" | "faults">;
 
-function faultsOf(nodes: readonly NodeView[], asked: Statuses): Faults {
+function faultsOf(nodes: readonly NodeView[], asked: Statuses, ownStalledMs: number | undefined): Faults {
   const idsOf = (some: readonly NodeView[]): number[] => some.map(({ id }) => id);
   const present = new Set(idsOf(nodes));
   // A node speaks only for itself, whatever id its status has.
@@ -231,6 +235,8 @@ function faultsOf(nodes: readonly NodeView[], asked: Statuses): Faults {
   const nameOf = (id: number): string => nodes.find((node) => node.id === id)?.name ?? `node ${id}`;
   const { faultsLeft, brokenLinks, stop } = attendance;
   const faults = faultLines(rows, { ...attendance, cutOff }, nameOf);
+  // The fault may be the gateway's own, so its stall proves no stop. A stop that is known explains the stall better.
+  if (ownStalledMs !== undefined && stop === undefined) faults.unshift(stallText("this gateway", ownStalledMs));
   return { faultsLeft, cutOff, brokenLinks, stalled: stop === "stalled", faults };
 }
 

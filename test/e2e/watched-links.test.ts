@@ -1,10 +1,13 @@
 /** With broken links between real nodes, `status`, `/v1/cluster`, the console and the alerts agree with what commits. */
+import { readFileSync, writeFileSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { rerouteLinks } from "../../bench/links/reroute-links.ts";
 import { type Rewriter, startSlowLink, tcpTarget } from "../../bench/links/slow-link.ts";
 import { missingQuorum } from "../../cluster/status/quorum-line.ts";
+import { openLedger } from "../../sdk/index.ts";
 import { linkOf } from "../chaos/cluster-links.ts";
 import { ring, star } from "../cluster/sample-status.ts";
+import { bankOf } from "../gateway/bank.ts";
 import { expectAlerts, lasting, scrape } from "../monitoring/alerts.ts";
 import {
   breakOnly,
@@ -102,18 +105,24 @@ function frameDropper(isLossy: () => boolean): Rewriter {
   };
 }
 
-test("a cluster whose links look whole but carry nothing is reported as stalled until it commits", async (t) => {
+/** Four validators whose links carry nothing while `isLossy`. */
+async function lossyCluster(t: ExecutionContext, isLossy: () => boolean): Promise<WatchedCluster> {
   const cluster = await watchedCluster(t, 4);
-  let isLossy = false;
   await rerouteLinks({ nodes: cluster.layout.nodes, clients: [] }, async (_, { url }) => {
     const link = await startSlowLink({
       target: tcpTarget(url),
       delayMs: 0,
-      createRewriter: () => frameDropper(() => isLossy),
+      createRewriter: () => frameDropper(isLossy),
     });
     t.teardown(link.close);
     return `tcp://127.0.0.1:${link.port}`;
   });
+  return cluster;
+}
+
+test("a cluster whose links look whole but carry nothing is reported as stalled until it commits", async (t) => {
+  let isLossy = false;
+  const cluster = await lossyCluster(t, () => isLossy);
   const { urls, gateway } = await startAll(t, cluster);
   await using client = await cluster.client();
   await client.send("ObserveAccounts");
@@ -129,6 +138,30 @@ test("a cluster whose links look whole but carry nothing is reported as stalled 
   t.true(await answered);
   t.truthy(await untilStatus(cluster, noWarning));
 });
+
+for (const sender of ["the gateway", "its caller"]) {
+  test(`a gateway that can ask no node warns while a command waits that ${sender} has signed`, async (t) => {
+    let isLossy = false;
+    const cluster = await lossyCluster(t, () => isLossy);
+    // As `init --hosts` writes it.
+    const config = readFileSync(cluster.layout.gateway, "utf8");
+    writeFileSync(cluster.layout.gateway, config.slice(0, config.search(/^\[\[node\]\]/m)));
+    const { gateway } = await startAll(t, cluster);
+    const { signer, genesis } = await bankOf(cluster);
+    const ledger = openLedger(gateway, sender === "its caller" ? { signer: signer(0), genesis } : {});
+    await ledger.send("ObserveAccounts");
+    await untilConsole(gateway, /^All nodes are connected$/);
+    isLossy = true;
+    const answered = ledger.send("ObserveAccounts", { signal: AbortSignal.timeout(500_000) }).then(Boolean, String);
+    await untilConsole(
+      gateway,
+      /^The cluster has 1 warning\nthis gateway: commands have waited for .* without a commit/,
+    );
+    isLossy = false;
+    t.is(await answered, true);
+    await untilConsole(gateway, /^All nodes are connected$/);
+  });
+}
 
 test("alerts name a validator that reaches nobody, and a gateway that is cut off", async (t) => {
   const cluster = await linkedCluster(t, 4);

@@ -26,10 +26,17 @@ const client = () => ({
   rejected: {},
 });
 
-function view(statuses: readonly Partial<NodeStatus>[]) {
+function view(statuses: readonly Partial<NodeStatus>[], stalledMs?: number) {
   const known: Statuses = new Map(statuses.map((one, id) => [id, { ok: true, value: sampleStatus({ id, ...one }) }]));
   return clusterView(
-    { name: "books", validators: () => validators, clusterId: "ab", statuses: async () => known, client },
+    {
+      name: "books",
+      validators: () => validators,
+      clusterId: "ab",
+      statuses: async () => known,
+      client,
+      stalledMs: () => stalledMs,
+    },
     known,
   );
 }
@@ -58,4 +65,15 @@ test("faults left depend on the links, and a stall stops the cluster whatever th
 
 test("a validator that only the gateway cannot reach still counts", (t) => {
   t.like(view(statusesWith(4, []).slice(0, 1)), { up: 3, faultsLeft: 1 });
+});
+
+test("a gateway warns of its own stall, unless it knows that the cluster has stopped", (t) => {
+  const ownStall = /^this gateway: commands have waited for 45s without a commit/;
+  t.deepEqual(view([]).faults, []);
+  for (const statuses of [[], statusesWith(4, [])]) {
+    const shown = view(statuses, 45_000);
+    t.regex(shown.faults.join("\n"), ownStall);
+    t.like(shown, { stalled: false, faultsLeft: view(statuses).faultsLeft });
+  }
+  t.notRegex(view(statusesWith(4, [], { stalledMs: 30_000 }), 45_000).faults.join("\n"), /this gateway/);
 });
