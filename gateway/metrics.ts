@@ -33,6 +33,15 @@ export function keyGauges({ bytes, keyBytesMax }: { readonly bytes: number; read
   };
 }
 
+export function stallGauges(stalledMs: number | undefined): Gauges {
+  return {
+    juno_gateway_stalled_seconds: {
+      help: "How long this gateway's commands have waited while it saw no commit, once that is long; otherwise 0.",
+      samples: [[{}, (stalledMs ?? 0) / 1000]],
+    },
+  };
+}
+
 /** Facts that do not change; `cluster` is the cluster's id in hex, shortened as the nodes show it. */
 export type GatewayFacts = { readonly version: string; readonly cluster: string };
 

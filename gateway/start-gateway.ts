@@ -52,7 +52,7 @@ import { openapiRoute } from "./http/openapi.ts";
 import type { Route } from "./http/route.ts";
 import { type GatewayServer, type ServerOptions, serve } from "./http/server.ts";
 import { restartMs } from "./limits.ts";
-import { countRequest, createMetrics, keyGauges, type Metrics, metricsText } from "./metrics.ts";
+import { countRequest, createMetrics, keyGauges, type Metrics, metricsText, stallGauges } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
@@ -275,7 +275,7 @@ function watchCommands(
   relayedClients: RelayedClients,
   replica: ReplicaLink,
 ): OwnStall {
-  // Only the client counts a flood's commands, and only `commands` counts those that are not signed yet.
+  // `underWay` includes commands that are not signed yet. A flood bypasses it, and shows only in `inFlight`.
   const isWaiting = (): boolean =>
     commands.underWay > 0 || commands.client.status().inFlight > 0 || hasWaitingCommands(relayedClients);
   return watchOwnStall(
@@ -417,6 +417,7 @@ function routesOf({
           ...progressGauges(replica.progress()),
           ...healthGauges(health(), { ...expiriesOf(files, https), ...deals.report().expiries }),
           ...keyGauges(keys),
+          ...stallGauges(stall.stalledMs()),
           juno_http_streams: { help: "Open streaming responses.", samples: [[{}, streams()]] },
         }),
     }),

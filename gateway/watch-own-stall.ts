@@ -9,7 +9,7 @@ export type OwnStall = Disposable & {
 
 const tickMs = 1000;
 
-/** A gateway does not know the validators' timeouts, so it assumes the default ones, multiplied by its own `timeoutScale`. */
+/** A gateway does not know the validators' timeouts. It assumes the defaults, multiplied by `timeoutScale`. */
 export function watchOwnStall(observe: () => Observation, timeoutScale = 1): OwnStall {
   const watch = createStallWatch();
   const timer = setInterval(() => countWait(watch, observe(), 1, performance.now()), tickMs).unref();

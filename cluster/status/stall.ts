@@ -1,4 +1,4 @@
-/** Decides when commands have waited too long without a commit. Validators and gateways count that time in the same way. */
+/** Decides for validators and gateways when commands have waited too long without a commit. */
 
 export type StallWatch = {
   commitIndex: number | undefined;

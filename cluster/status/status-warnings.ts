@@ -109,12 +109,10 @@ function brokenLinks({ brokenLinks: pairs }: Attendance, nameOf: NameOf): string
 function stalls(rows: readonly StatusRow[], { cutOff, stop = "stalled" }: Attendance): string[] {
   const stalled = statusesIn(rows).filter(({ id, stalledMs }) => stalledMs !== undefined && !cutOff.includes(id));
   if (stalled.length === 0 || stop !== "stalled") return [];
-  const waitedMs = Math.min(...stalled.map(({ stalledMs = 0 }) => stalledMs));
-  return [`WARNING: ${stallText(nameList(stalled.map(({ name }) => name)), waitedMs)}`];
-}
-
-export function stallText(observer: string, waitedMs: number): string {
-  return `${observer}: commands have waited for ${showDuration(waitedMs)} without a commit; check the validators' logs and disks, and the network for lost packets`;
+  const waited = showDuration(Math.min(...stalled.map(({ stalledMs = 0 }) => stalledMs)));
+  return [
+    `WARNING: ${nameList(stalled.map(({ name }) => name))}: commands have waited for ${waited} without a commit; check the validators' logs and disks, and the network for lost packets`,
+  ];
 }
 
 /** Evidence is kept forever, so the warning ends when the accused is no longer a validator. */

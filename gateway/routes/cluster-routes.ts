@@ -4,7 +4,8 @@ import { z } from "zod";
 import type { ClientStatus } from "../../client/client-status.ts";
 import { type Attendance, attendanceOf } from "../../cluster/status/attendance.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { faultLines, stallText } from "../../cluster/status/status-warnings.ts";
+import { showDuration } from "../../cluster/status/show-duration.ts";
+import { faultLines } from "../../cluster/status/status-warnings.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
 import { hasKind, type Scopes, signerScopes } from "../callers/scopes.ts";
@@ -236,8 +237,12 @@ function faultsOf(nodes: readonly NodeView[], asked: Statuses, ownStalledMs: num
   const { faultsLeft, brokenLinks, stop } = attendance;
   const faults = faultLines(rows, { ...attendance, cutOff }, nameOf);
   // The fault may be the gateway's own, so its stall proves no stop. A stop that is known explains the stall better.
-  if (ownStalledMs !== undefined && stop === undefined) faults.unshift(stallText("this gateway", ownStalledMs));
+  if (ownStalledMs !== undefined && stop === undefined) faults.unshift(ownStallText(ownStalledMs));
   return { faultsLeft, cutOff, brokenLinks, stalled: stop === "stalled", faults };
+}
+
+function ownStallText(waitedMs: number): string {
+  return `this gateway: commands have waited for ${showDuration(waitedMs)}, and it has seen no commit; juno status at a validator shows whether links, disks or slow commands are the cause`;
 }
 
 /** The highest number that an honest node has reached. */

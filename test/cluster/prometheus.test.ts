@@ -47,6 +47,7 @@ type Situation = {
 const took = (seconds: number, count: number) => ({ bounds: [seconds], counts: [count, 0], sum: seconds * count });
 const left = { index: 1, ownHash: "a", agreedHash: "b", dump: "" };
 const stopped = ["JunoClusterStopped", "JunoNoLeader", "JunoNodeDown", "JunoPeerUnreachable"];
+const stalledGateway = { gauges: { juno_gateway_stalled_seconds: 45 } };
 const waiting = { mailboxes: { "consensus waiting room": { depth: 40, max: 99 } } };
 const cutOffGateway = { part: "validators", state: "waiting" } as const;
 const situations: readonly Situation[] = [
@@ -69,6 +70,10 @@ const situations: readonly Situation[] = [
   { firing: ["JunoStalled"], ofAll: () => ({ lastIndex: 1201 }) },
   { firing: ["JunoGatewayCutOff"], gateway: cutOffGateway },
   { firing: stopped, dead: [2, 3], gateway: cutOffGateway },
+  { firing: ["JunoGatewayStalled"], scraped: [], gateway: stalledGateway },
+  { firing: ["JunoGatewayCutOff"], scraped: [], gateway: { ...cutOffGateway, ...stalledGateway } },
+  { firing: stopped, dead: [2, 3], gateway: stalledGateway },
+  { firing: [], gateway: { gauges: { juno_gateway_stalled_seconds: 0 } } },
   { firing: [] },
   { firing: ["JunoNodeDown", "JunoNoMoreFaults", "JunoPeerUnreachable"], dead: [3] },
   { firing: stopped, dead: [2, 3] },

@@ -153,10 +153,8 @@ for (const sender of ["the gateway", "its caller"]) {
     await untilConsole(gateway, /^All nodes are connected$/);
     isLossy = true;
     const answered = ledger.send("ObserveAccounts", { signal: AbortSignal.timeout(500_000) }).then(Boolean, String);
-    await untilConsole(
-      gateway,
-      /^The cluster has 1 warning\nthis gateway: commands have waited for .* without a commit/,
-    );
+    await untilConsole(gateway, /^The cluster has 1 warning\nthis gateway: commands have waited for .* no commit/);
+    await expectAlerts(t, lasting(await scrape([gateway], "juno-gateway")), ["JunoGatewayStalled"]);
     isLossy = false;
     t.is(await answered, true);
     await untilConsole(gateway, /^All nodes are connected$/);

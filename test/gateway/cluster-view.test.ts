@@ -68,7 +68,7 @@ test("a validator that only the gateway cannot reach still counts", (t) => {
 });
 
 test("a gateway warns of its own stall, unless it knows that the cluster has stopped", (t) => {
-  const ownStall = /^this gateway: commands have waited for 45s without a commit/;
+  const ownStall = /^this gateway: commands have waited for 45s, and it has seen no commit/;
   t.deepEqual(view([]).faults, []);
   for (const statuses of [[], statusesWith(4, [])]) {
     const shown = view(statuses, 45_000);

@@ -136,6 +136,15 @@ groups:
           severity: page
         annotations:
           summary: "the gateway {{ $labels.instance }} reaches too few validators, so its answers may be old: check firewalls, and the [[node]] addresses of its client"
+      # For operators who monitor no node. A stopped cluster and a gateway that is cut off have their own alerts.
+      - alert: JunoGatewayStalled
+        expr: >-
+          juno_gateway_stalled_seconds > 0
+          unless on (instance) juno_gateway_health{part="validators",state="waiting"} == 1
+          unless on () ALERTS{alertname="JunoClusterStopped"}
+        for: 2m
+        annotations:
+          summary: "commands wait at the gateway {{ $labels.instance }}, and it sees no commit: run juno status at a validator"
       - alert: JunoGatewayDegraded
         expr: juno_gateway_health{state="degraded"} == 1
         for: 1m
