@@ -8,7 +8,13 @@ import { healthOf } from "../../cluster/status/health.ts";
 import { commandLine, commandOf, juno, shellWord, windowsWord } from "../../config/juno-command.ts";
 import { expandHome } from "../../config/settings/home-path.ts";
 import { healthGauges } from "../../gateway/health.ts";
-import { countRequest, createMetrics, metricsText as gatewayMetricsText, keyGauges } from "../../gateway/metrics.ts";
+import {
+  countRequest,
+  createMetrics,
+  metricsText as gatewayMetricsText,
+  keyGauges,
+  stallGauges,
+} from "../../gateway/metrics.ts";
 import { progressGauges } from "../../gateway/replica/progress.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { sampleStatus } from "./sample-status.ts";
@@ -67,6 +73,7 @@ const status = sampleStatus({
 const progress = { applied: 3 as LogIndex, committed: undefined, isReady: true, isBehind: false, failure: undefined };
 const gauges = {
   ...keyGauges({ bytes: 1, keyBytesMax: 2 }),
+  ...stallGauges(undefined),
   ...healthGauges([healthOf("keys", undefined)], {}),
   ...progressGauges({ ...progress, stage: "learning", gaps: [{ first: 1, last: 2 }] }),
 };
