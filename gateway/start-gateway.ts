@@ -12,11 +12,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
-import { checksOf, type Health, healthOf } from "../cluster/status/health.ts";
 import { observe } from "../cluster/status/histogram.ts";
-import { expiryOf, watchExpiry } from "../cluster/tls/expiry.ts";
+import { watchExpiry } from "../cluster/tls/expiry.ts";
 import { because } from "../config/files/because.ts";
 import { isTemporary } from "../config/files/encrypted-key.ts";
 import { type GatewayConfig, idleSecondsDefault, keyDefaults } from "../config/gateway-config.ts";
@@ -28,13 +26,11 @@ import { explain } from "../ledger/sqlite.ts";
 import { lockFile } from "../ledger/store/lock.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import { quorumOf } from "../wire/quorum.ts";
-import type { Checked, ClientId, Configuration } from "../wire/types.ts";
+import type { Checked, ClientId } from "../wire/types.ts";
 import { type Callers, type ConfigSource, closeCallers, hasNames, identify, openCallers } from "./callers/callers.ts";
 import { type Commands, createCommands } from "./commands/commands.ts";
 import { recoverCommands } from "./commands/keyed-commands.ts";
 import { closeKeys, forgetOwners, type Keys, openKeys } from "./commands/keys.ts";
-import { resultProver } from "./commands/receipts.ts";
 import {
   closeRelayedClients,
   createRelayedClients,
@@ -43,30 +39,19 @@ import {
   relayConfig,
 } from "./commands/relayed-clients.ts";
 import { unlessOff } from "./contracts-off.ts";
-import { dealRoutes } from "./deals/deal-routes.ts";
-import { type DealsLink, linkDeals } from "./deals/deals-link.ts";
-import { type Expiries, healthGauges } from "./health.ts";
+import { linkDeals } from "./deals/deals-link.ts";
 import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
 import { openapiRoute } from "./http/openapi.ts";
-import type { Route } from "./http/route.ts";
 import { type GatewayServer, type ServerOptions, serve } from "./http/server.ts";
 import { restartMs } from "./limits.ts";
-import { countRequest, createMetrics, keyGauges, type Metrics, metricsText, stallGauges } from "./metrics.ts";
-import { statusReader } from "./node-status.ts";
+import { countRequest, createMetrics } from "./metrics.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
 import { knownIndexOf } from "./replica/fresh-reads.ts";
-import { entriesBehind, progressGauges, replicaHealth, reportingLag, unlessForked } from "./replica/progress.ts";
+import { unlessForked } from "./replica/progress.ts";
 import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts";
-import { clusterRoutes } from "./routes/cluster-routes.ts";
-import { commandRoutes } from "./routes/command-routes.ts";
-import { consoleRoutes } from "./routes/console-routes.ts";
-import { floodRoutes } from "./routes/flood-routes.ts";
-import { memberRoutes } from "./routes/member-routes.ts";
-import { oldRoutes } from "./routes/old-routes.ts";
-import { probeRoutes } from "./routes/probe-routes.ts";
-import { signedRoutes } from "./routes/signed-routes.ts";
+import { routesOf } from "./routes-of.ts";
 import { type OwnStall, watchOwnStall } from "./watch-own-stall.ts";
 
 type Surroundings = {
@@ -329,113 +314,4 @@ function placeOf({
 function flawOfListening(url: string, error: unknown): string {
   const isTaken = error instanceof Error && "code" in error && error.code === "EADDRINUSE";
   return `[gateway] listen: cannot listen on ${url}: ${isTaken ? "the port is taken; choose another one" : because(error)}`;
-}
-
-type Parts = {
-  readonly config: GatewayConfig;
-  readonly files: Files;
-  readonly commands: Commands;
-  readonly relayedClients: RelayedClients;
-  readonly deals: DealsLink;
-  readonly replica: ReplicaLink;
-  readonly metrics: Metrics;
-  /** Number of open streams. */
-  readonly streams: () => number;
-  readonly https: { readonly expiresMs: () => number } | undefined;
-  readonly stall: OwnStall;
-};
-
-/** Each file of routes has its line here, or in `replicaRoutes` if it reads the ledger. */
-function routesOf({
-  config: { gateway },
-  files,
-  commands,
-  relayedClients,
-  deals,
-  replica,
-  metrics,
-  streams,
-  https,
-  stall,
-}: Parts): readonly Route[] {
-  const {
-    client: { client: self },
-    genesis,
-    genesisText,
-    nodes,
-  } = files;
-  const { client, keys, searchLog, cluster } = commands;
-  const prove = resultProver({ query: client.query, completeReceipt: replica.completeReceipt }, keys);
-  const refusal = gateway.unsigned
-    ? undefined
-    : `this gateway accepts only commands that their sender has signed, at /v1/signed; to let it sign with the key of ${self.name}, set unsigned = true in [gateway]`;
-  const validators = () => replica.newest().configuration.validators;
-  const clusterId = Buffer.from(cluster).toString("hex");
-  const facts = { version: junoVersion(), cluster: clusterId.slice(0, 16) };
-  const health = (): readonly Health[] => [
-    ...replicaHealth(replica.progress()),
-    connectionHealth(client, validators()),
-    healthOf("keys", keys.failure),
-    ...deals.report().health,
-  ];
-  return [
-    ...commandRoutes({ commands, replica, refusal, prove }),
-    ...oldRoutes({ commands, replica, refusal }),
-    ...signedRoutes({ relayedClients, replica, keys, searchLog, cluster, prove }),
-    ...floodRoutes({
-      client,
-      refusal: refusal ?? (gateway.flood ? undefined : "floods are turned off; set flood = true in [gateway]"),
-    }),
-    ...clusterRoutes(
-      {
-        name: genesis.name,
-        validators,
-        genesisText,
-        clusterId,
-        statuses: statusReader(nodes),
-        client: client.status,
-        stalledMs: stall.stalledMs,
-      },
-      {
-        client: self.id,
-        signs: gateway.unsigned,
-        floods: gateway.flood,
-        commitIndex: () => knownIndexOf(replica),
-        behind: () => entriesBehind(replica.progress()),
-      },
-    ),
-    ...memberRoutes(replica).map((route) => reportingLag(route, replica.progress)),
-    // Without the cluster, a deal has a warning of its own, which says where its copy ends.
-    ...dealRoutes(deals, refusal).map((route) =>
-      reportingLag(route, () => ({ ...replica.progress(), doubt: undefined })),
-    ),
-    ...consoleRoutes(),
-    ...probeRoutes({
-      checks: () => checksOf(health()),
-      metrics: () =>
-        metricsText(metrics, facts, {
-          ...progressGauges(replica.progress()),
-          ...healthGauges(health(), { ...expiriesOf(files, https), ...deals.report().expiries }),
-          ...keyGauges(keys),
-          ...stallGauges(stall.stalledMs()),
-          juno_http_streams: { help: "Open streaming responses.", samples: [[{}, streams()]] },
-        }),
-    }),
-  ];
-}
-
-function expiriesOf({ client }: Files, https: Parts["https"]): Expiries {
-  const tls = client.tls && readTls(client.tls);
-  const own = tls?.ok ? expiryOf(tls.value) : undefined;
-  return { ...(https && { https: https.expiresMs() }), ...(own?.ok && { client: own.value }) };
-}
-
-function connectionHealth(client: JunoClient, validators: Configuration["validators"]): Health {
-  const connected = client.status().validators.filter((one) => one.connected).length;
-  const needed = quorumOf(validators.length);
-  return {
-    name: "validators",
-    state: connected >= needed ? "ok" : "waiting",
-    detail: `${connected} of ${validators.length} connected, ${needed} needed`,
-  };
 }

@@ -1,6 +1,6 @@
 /**
  * A route: its schemas and the function that answers. The schemas check each request, give the handler its types, and make
- * /openapi.json. Each file of routes exports one function that returns an array of them, and `start-gateway.ts` puts them together.
+ * /openapi.json. Each file of routes exports one function that returns an array of them, and `routes-of.ts` puts them together.
  *
  *     route({
  *       id: "greet",
