@@ -66,6 +66,9 @@ const numbers = Array.from({ length: accountCount - 2 }, (_, i) => i + 2);
 const balance: Of<"balance"> = { kind: "balance", via, account: 1, index: 6, atLeast: 3, value: "40" };
 const table = [{ key: ["1"], value: row(40, 1) }, ...numbers.map((n) => ({ key: [`${n}`], value: row(20, 0) }))];
 const rows: Of<"rows"> = { kind: "rows", via, index: 3, rows: table };
+const warned = (...warnings: string[]): Of<"rows"> => ({ ...rows, rows: table.map((row) => ({ ...row, warnings })) });
+const cutOff = "the gateway has yet to hear from the validators, so this answer may be out of date";
+const lagging = "the gateway is 300 entries behind the cluster, so this answer may be out of date";
 const csv = `n,balance,serial,rate2,rate2_exact\n1,41,1,0.025,1%40\n${numbers.map((n) => `${n},21,0,0.025,1%40\n`).join("")}`;
 const exported: Of<"export"> = { kind: "export", via, code: 0, csv };
 const sql = (n: number, balance: number, serial: number) => ({
@@ -130,6 +133,7 @@ test("true statements pass", (t) => {
     // The first request was still on its way.
     [send("a", large), error("a", "never")],
     [balance, rows, exported, { ...exported, at: 7 }, { ...exported, code: 1, csv: "" }, mirror, receipt, proof],
+    [warned(cutOff), warned(lagging)],
     [{ ...mirror, paid: [] }, { kind: "mirrorGap", via, first: 1, last: 3 } as const],
     [follow(3, {}), entry(paid), entry({ index: 4, request: 104, repeat: true }), entry(refusal(5))],
     [past(at(1_001)), follow(3, { since: "1970-01-01T00:00:01.001Z" }), entry(at(1_001))],
@@ -171,6 +175,8 @@ const lies: Record<Kind, readonly (readonly [RegExp, ...Observation[]])[]> = {
     [/the table at 2 has the false row/, { ...rows, index: 2 }],
     [/lacks the row/, { ...rows, rows: table.slice(1) }],
     [/has a row twice/, { ...rows, rows: [...table, table[0]] }],
+    [/the table at 2 has the false row/, { ...warned(cutOff), index: 2 }],
+    [/has the false row .*at was ignored/, warned(cutOff, "at was ignored")],
   ],
   export: [
     [/the export at 7 has the false row/, { ...exported, csv: csv.replace("\n", "\n0,21,0,0.025,1%40\n") }],

@@ -30,6 +30,9 @@ export type Filter = {
   readonly since?: string;
 };
 
+/** A row as the SDK gave it, with the warnings of its page. */
+export type TableRow = { readonly key: unknown; readonly value: unknown; readonly warnings?: readonly string[] };
+
 export type SqlRow = Readonly<Record<string, unknown>>;
 
 /** `via` names the way to the ledger, for people. */
@@ -38,7 +41,7 @@ export type Observation = { readonly via: string } & (
   | { readonly kind: "result"; readonly id: string; readonly outcome: Outcome }
   | { readonly kind: "error"; readonly id: string; readonly effect: Effect; readonly text: string }
   | ({ readonly kind: "balance"; readonly account: number; readonly value: unknown } & Read)
-  | ({ readonly kind: "rows"; readonly rows: readonly unknown[] } & Omit<Read, "atLeast">)
+  | ({ readonly kind: "rows"; readonly rows: readonly TableRow[] } & Omit<Read, "atLeast">)
   /** A CSV does not name its index, so `at` is there only if the user chose it. */
   | { readonly kind: "export"; readonly at?: number; readonly code: number | null; readonly csv: string }
   | Mirror

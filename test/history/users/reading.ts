@@ -2,7 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { checkProof, checkReceipt, openLedger, type Receipt } from "../../../sdk/index.ts";
 import { busyAccounts } from "../bank.ts";
-import type { Of } from "../observations.ts";
+import type { Of, TableRow } from "../observations.ts";
 import type { Activity, User } from "./user.ts";
 
 type Answer = { readonly index: number; readonly value?: unknown; readonly receipt?: Receipt | null };
@@ -58,7 +58,7 @@ export function readingActivities(user: User): Record<string, Activity> {
       restMs: 1_000,
       round: async () => {
         const index = recent();
-        const rows: unknown[] = [];
+        const rows: TableRow[] = [];
         for await (const row of balanced.rows("bank.account", { at: index, limit: 300 })) rows.push(row);
         record({ kind: "rows", via: "balancer", index, rows });
         return true;
