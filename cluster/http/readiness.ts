@@ -5,6 +5,7 @@ import { missingText } from "../../config/files/application-versions.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import { checksOf } from "../status/health.ts";
 import type { NodeStatus, PeerStatus } from "../status/node-status.ts";
+import { isCatchingUp } from "../status/position.ts";
 import { stuckMs } from "./limits.ts";
 
 export type ReadyCheck = { readonly name: string; readonly ok: boolean; readonly detail: string };
@@ -73,7 +74,7 @@ export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyChe
           {
             name: "behind",
             ok: false,
-            detail: `${catchUp.isBehind ? "" : "catching up after the start, "}at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
+            detail: `${catchUp.isBehind ? "" : `${activityAtStart(status)} after the start, `}at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
           },
         ]
       : []),
@@ -82,6 +83,12 @@ export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyChe
       : { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
     { name: "quorum", ok: connected >= quorum, detail: `${connected} of ${validators} connected, ${quorum} needed` },
   ];
+}
+
+/** A start ends only once the node hears a leader, so one without a link to the leader stays in it with all entries. */
+function activityAtStart(status: NodeStatus): string {
+  const lacksOnlyLeader = status.leader === null && status.starting === undefined && !isCatchingUp(status);
+  return lacksOnlyLeader ? "waiting to hear a leader" : "catching up";
 }
 
 function standbyCheck(knownIndex: number | undefined): ReadyCheck {

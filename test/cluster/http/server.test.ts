@@ -48,6 +48,16 @@ test("a node is alive at once, and ready when its log is replayed, a leader know
   const returned = await (await served(t, () => sampleStatus({ catchUp }))).get("/readyz?verbose");
   t.is(returned.code, 503);
   t.regex(returned.text, /\[-\] behind: catching up after the start, at index \d+ of 80000/);
+  for (const [appliedIndex, activity] of [
+    [100, "catching up"],
+    [79_990, "waiting to hear a leader"],
+    [80_000, "waiting to hear a leader"],
+  ] as const) {
+    const unled = await served(t, () => sampleStatus({ catchUp, leader: null, appliedIndex }));
+    const { code, text } = await unled.get("/readyz?verbose");
+    t.is(code, 503);
+    t.true(text.includes(`[-] behind: ${activity} after the start, at index ${appliedIndex} of 80000`), text);
+  }
   const standby = await served(t, () => sampleStatus({ catchUp, membership: "standby", leader: null }));
   t.notRegex((await standby.get("/readyz?verbose")).text, /behind/);
   t.deepEqual([(await standby.get("/readyz")).code, (await standby.get("/readyz?standby")).code], [503, 200]);
