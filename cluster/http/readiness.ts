@@ -87,8 +87,8 @@ export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyChe
 
 /** A start ends only once the node hears a leader, so one without a link to the leader stays in it with all entries. */
 function activityAtStart(status: NodeStatus): string {
-  const lacksOnlyLeader = status.leader === null && status.starting === undefined && !isCatchingUp(status);
-  return lacksOnlyLeader ? "waiting to hear a leader" : "catching up";
+  const waitsForLeader = status.leader === null && status.starting === undefined && !isCatchingUp(status);
+  return waitsForLeader ? "waiting to hear a leader" : "catching up";
 }
 
 function standbyCheck(knownIndex: number | undefined): ReadyCheck {
