@@ -55,10 +55,8 @@ export function stateFaults({ disagreement, missingApplication: missing }: NodeS
 
 /** A standby knows no leader. With `allowsStandby`, it passes instead if it knows how far the validators have come. */
 export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyCheck[] {
-  const { starting, leader, left, catchUp, commitIndex, appliedIndex, stuck } = status;
+  const { starting, leader, left, catchUp, stuck } = status;
   const { validators, quorum, connected } = connectedValidators(status);
-  // A standby follows no leader, so its start never ends.
-  const isStarting = catchUp?.isStarting === true && isValidator(status);
   return [
     ...(stuck === undefined ? [] : [{ name: "actors", ok: false, detail: stuckText(stuck) }]),
     ...(left === undefined ? [] : [{ name: "state", ok: false, detail: `differed at index ${left.index}` }]),
@@ -69,20 +67,24 @@ export function readyChecks(status: NodeStatus, allowsStandby = false): ReadyChe
       ok: starting === undefined,
       detail: starting === undefined ? "replayed" : `${starting.applied} of ${starting.total} entries replayed`,
     },
-    ...(catchUp !== undefined && (catchUp.isBehind || isStarting)
-      ? [
-          {
-            name: "behind",
-            ok: false,
-            detail: `${catchUp.isBehind ? "" : `${activityAtStart(status)} after the start, `}at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
-          },
-        ]
-      : []),
+    ...behindChecks(status),
     allowsStandby && status.membership === "standby"
       ? standbyCheck(catchUp?.knownIndex)
       : { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
     { name: "quorum", ok: connected >= quorum, detail: `${connected} of ${validators} connected, ${quorum} needed` },
   ];
+}
+
+/** One failed check while the node is behind, or its start has not ended. */
+function behindChecks(status: NodeStatus): ReadyCheck[] {
+  const { catchUp, commitIndex, appliedIndex } = status;
+  if (catchUp === undefined) return [];
+  // A standby follows no leader, so its start never ends.
+  const isStarting = catchUp.isStarting === true && isValidator(status);
+  if (!catchUp.isBehind && !isStarting) return [];
+  const position = `at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`;
+  const detail = catchUp.isBehind ? position : `${activityAtStart(status)} after the start, ${position}`;
+  return [{ name: "behind", ok: false, detail }];
 }
 
 /** A start ends only once the node hears a leader, so one without a link to the leader stays in it with all entries. */
