@@ -9,7 +9,7 @@ import { checkReplay } from "./check-replay.ts";
 import { junoIn } from "./programs.ts";
 import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";
 
-for (const version of ["0.8", "0.9", "0.10", "0.11"]) {
+for (const version of ["0.8", "0.9", "0.10", "0.11", "0.12"]) {
   test.serial(`a log of ${version} replays to the same outcomes and hashes`, async (t) => {
     const dir = folder(t, `${version}/cluster`);
     await checkHashes(t, dir);

@@ -141,6 +141,7 @@ for (const [version, commit, rules] of [
   ["0.9", "ce58d4c8", 6],
   ["0.10", "b42896e6", 6],
   ["0.11", "1e6131c9", 6],
+  ["0.12", "7e60e4af", 6],
 ] as const)
   testWith(commit, `going back to ${version} needs no conversion, and no repeat pays twice`, (t) =>
     goBack(t, commit, rules),

@@ -19,6 +19,7 @@ const releases = {
   "0.9": "ce58d4c8",
   "0.10": "b42896e6",
   "0.11": "1e6131c9",
+  "0.12": "7e60e4af",
 };
 const flags = [...bank, "--allow-repeats"];
 

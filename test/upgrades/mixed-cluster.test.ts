@@ -2,4 +2,4 @@
 import { testMixed } from "./mixed-versions.ts";
 
 testMixed("0.2", "2f4031a", 1);
-testMixed("0.11", "1e6131c9", 6);
+testMixed("0.12", "7e60e4af", 6);

@@ -8,3 +8,4 @@ testUpgrade("0.7", "413c29b2", 6, "single");
 testUpgrade("0.8", "13ec86c5", 6, "single");
 testUpgrade("0.9", "ce58d4c8", 6, "single");
 testUpgrade("0.10", "b42896e6", 6, "single");
+testUpgrade("0.11", "1e6131c9", 6, "single");

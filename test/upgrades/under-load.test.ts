@@ -2,4 +2,4 @@
 import { layoutOfRun } from "../e2e/cluster-processes.ts";
 import { testUpgrade } from "./busy-upgrade.ts";
 
-testUpgrade("0.11", "1e6131c9", 6, layoutOfRun);
+testUpgrade("0.12", "7e60e4af", 6, layoutOfRun);
