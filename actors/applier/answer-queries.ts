@@ -3,45 +3,92 @@ import { bindOutcome, innerQuestionOf, readResultQuestion } from "../../wire/rec
 import { type ClientId, type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
 import { type Post, tally } from "../mailbox.ts";
-import type { State } from "./applier-state.ts";
-import { addQuery, isPaused, pauseAfter, removeDue, removeReady } from "./queries.ts";
+import type { QueryLimit, State } from "./applier-state.ts";
+import { addQuery, isLong, isPaused, pauseAfter, releaseLate, removeDue } from "./queries.ts";
 import { keptResult } from "./results-kept.ts";
 
-/** Answers the queries for this index. Those of a client that pauses, and those that find no time now, are answered at a later index. */
-export function answerDue(state: State, index: LogIndex): void {
-  const { queries, io } = state;
-  const end = io.now() + queriesMs;
-  for (const query of removeDue(queries, index)) {
-    if (io.now() >= end || isPaused(queries, query.client, io.now())) queries.ready.push(query);
-    else answerQuery(state, query);
-  }
-}
+type Answer = {
+  readonly query: Query;
+  readonly outcome: Uint8Array;
+  readonly startedAt: number;
+  readonly endedAt: number;
+};
+
+/** A time limit may stop a turn at any point. So a turn writes only to this, and the applier's state changes afterwards. */
+type Turn = {
+  readonly answers: Answer[];
+  /** The query that began last. */
+  begun: Pick<Answer, "query" | "startedAt"> | undefined;
+};
 
 /** The most milliseconds for queries at a time, since commands come first. */
 const queriesMs = 5;
 
+/** Answers the queries for this index. Those of a client that pauses, and those that find no time now, are answered at a later index. */
+export function answerDue(state: State, index: LogIndex): void {
+  state.queries.ready.push(...answerSome(state, removeDue(state.queries, index)));
+}
+
 export function answerQueries(state: State): readonly Post[] {
   const { queries, io } = state;
-  const startedAt = io.now();
-  for (let now = startedAt; now < startedAt + queriesMs; now = io.now()) {
-    const query = removeReady(queries, now);
-    if (query === undefined) break;
-    answerQuery(state, query);
-  }
+  releaseLate(queries, io.now());
+  if (queries.ready.length > 0) queries.ready = answerSome(state, queries.ready);
   const posts = state.answered;
   state.answered = [];
   return posts;
 }
 
-function answerQuery(state: State, { client, request, question }: Query): void {
-  const { io, appliedIndex: index } = state;
-  const startedAt = io.now();
-  const outcome = outcomeOf(state, question, client);
-  pauseAfter(state.queries, client, startedAt, io.now());
+/** Returns the queries that still wait. Those that need a time limit get a turn of their own, under one limit. */
+function answerSome(state: State, waiting: readonly Query[]): Query[] {
+  const { queryLimit } = state.io.machine;
+  const isCovered = ({ question }: Query): boolean =>
+    queryLimit?.covers(innerQuestionOf(question) ?? question) === true;
+  const { covered = [], others = [] } = Object.groupBy(waiting, (query) => (isCovered(query) ? "covered" : "others"));
+  const answered = new Set([...answerTurn(state, others), ...answerTurn(state, covered, queryLimit)]);
+  return waiting.filter((query) => !answered.has(query));
+}
+
+/** Returns the queries that it has answered. */
+function answerTurn(state: State, waiting: readonly Query[], limit?: QueryLimit): Query[] {
+  const now = state.io.now();
+  const queries = waiting.filter(({ client }) => !isPaused(state.queries, client, now));
+  if (queries.length === 0) return [];
+  const turn: Turn = { answers: [], begun: undefined };
+  if (limit === undefined) runTurn(state, queries, turn);
+  else limit.run(() => runTurn(state, queries, turn));
+  const { answers, begun } = turn;
+  // The limit has stopped this query. Asking again gives the machine's refusal, and the client pauses for the whole time.
+  if (begun !== undefined && begun.query !== answers.at(-1)?.query) answers.push(answerOf(state, begun));
+  for (const answer of answers) postAnswer(state, answer);
+  return answers.map(({ query }) => query);
+}
+
+function runTurn(state: State, queries: readonly Query[], turn: Turn): void {
+  const { io } = state;
+  const end = io.now() + queriesMs;
+  const pausing = new Set<ClientId>();
+  for (const query of queries) {
+    if (pausing.has(query.client)) continue;
+    turn.begun = { query, startedAt: io.now() };
+    const answer = answerOf(state, turn.begun);
+    turn.answers.push(answer);
+    if (answer.endedAt >= end) return;
+    if (isLong(answer.endedAt - answer.startedAt)) pausing.add(query.client);
+  }
+}
+
+function answerOf(state: State, { query, startedAt }: Pick<Answer, "query" | "startedAt">): Answer {
+  const outcome = outcomeOf(state, query.question, query.client);
+  return { query, outcome, startedAt, endedAt: state.io.now() };
+}
+
+function postAnswer(state: State, { query, outcome, startedAt, endedAt }: Answer): void {
+  const { client, request } = query;
+  pauseAfter(state.queries, client, startedAt, endedAt);
   tally(state.counters, "queries answered");
   state.answered.push(
-    { to: "sender", mail: { kind: "queryResponse", client, request, index, outcome } },
-    { to: "receiver", mail: { kind: "queried", client } },
+    { to: "sender", mail: { kind: "queryResponse", client, request, index: state.appliedIndex, outcome } },
+    doneWith(query),
   );
 }
 

@@ -20,6 +20,16 @@ import type { Client, FrozenStateMachine, ReadSnapshot } from "./snapshot.ts";
 import type { StateHashes } from "./state-hash.ts";
 import type { TimeSpent } from "./time-spent.ts";
 
+/** A time limit for queries that no gas bounds. Starting it costs far more than a usual query, so many queries share one. */
+export type QueryLimit = {
+  readonly covers: (question: Uint8Array) => boolean;
+  /**
+   * Calls `queries`, which may ask only covered questions. If the time runs out, that function is stopped at any point,
+   * and the machine refuses the question that it was answering from then on.
+   */
+  readonly run: (queries: () => void) => void;
+};
+
 /** A deterministic state machine: equal commands in equal order give equal outcomes and hashes on every node. */
 export type StateMachine = {
   readonly reportCodec: ReportCodec;
@@ -52,6 +62,8 @@ export type StateMachine = {
    * nothing and never throws. Equal questions after equal commands have equal answers on every node, except for trials of an application.
    */
   readonly query: (question: Uint8Array, client?: ClientId) => Uint8Array;
+  /** Present in a cluster with an application. */
+  readonly queryLimit?: QueryLimit;
   /** 32 bytes; takes time in proportion to the size of the state. */
   readonly stateHash: () => Uint8Array;
   /**

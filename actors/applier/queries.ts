@@ -82,20 +82,22 @@ export function removeDue(queries: Queries, applied: LogIndex): readonly Query[]
   return due;
 }
 
-/** Removes and returns the next query to answer now. */
-export function removeReady(queries: Queries, now: number): Query | undefined {
+/** Makes the queries ready that have waited too long for their index. */
+export function releaseLate(queries: Queries, now: number): void {
   const late = queries.later.filter(({ until }) => until <= now);
   if (late.length > 0) {
     queries.ready.push(...late.map(({ query }) => query));
     queries.later = queries.later.filter(({ until }) => until > now);
     setNext(queries);
   }
-  const at = queries.ready.findIndex(({ client }) => !isPaused(queries, client, now));
-  return at < 0 ? undefined : queries.ready.splice(at, 1)[0];
 }
 
 export function isPaused({ pausedUntil }: Queries, client: ClientId, now: number): boolean {
   return now < (pausedUntil.get(client) ?? 0);
+}
+
+export function isLong(queryMs: number): boolean {
+  return queryMs > shortMs;
 }
 
 /**
@@ -104,7 +106,7 @@ export function isPaused({ pausedUntil }: Queries, client: ClientId, now: number
  */
 export function pauseAfter({ pausedUntil }: Queries, client: ClientId, startedAt: number, endedAt: number): void {
   const took = endedAt - startedAt;
-  if (took <= shortMs) return;
+  if (!isLong(took)) return;
   for (const [other, until] of pausedUntil) if (until <= startedAt || other === client) pausedUntil.delete(other);
   pausedUntil.set(client, endedAt + ((pauseFactor + 1) * (pausedUntil.size + 1) - 1) * took);
 }

@@ -10,12 +10,12 @@
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import type { QueryLimit } from "../../actors/applier/applier-state.ts";
 import type { FrozenState } from "../../hopper/run/tables/freeze.ts";
 import {
   type Application,
   type ApplicationContext,
   type ApplicationModule,
-  type ApplicationResult,
   applicationPath,
   applicationText,
   contractsOffText,
@@ -31,7 +31,7 @@ import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { type Checked, sameBytes, textOfBytes } from "../../wire/types.ts";
 import { stuckMs } from "../http/limits.ts";
 import type { HungQueries } from "./hung-queries.ts";
-import { isLimitDue, type Sampling, TimedOut, withTimeLimit } from "./time-limit.ts";
+import { TimedOut, withTimeLimit } from "./time-limit.ts";
 import { isRandom, watchClockAndRandomness, withSkewedRandom } from "./watch-globals.ts";
 
 /** Versions are named by their SHA-256 in hex. */
@@ -61,14 +61,17 @@ export type Versions = {
   readonly forget: () => void;
 };
 
-export type ApplicationMachine = StateMachine & { readonly versions: Versions };
+export type ApplicationMachine = StateMachine & { readonly versions: Versions; readonly queryLimit: QueryLimit };
 
 type Running = HostedApplication & {
   version: string;
   module: ApplicationModule;
   /** Questions that took too long, each with the time until which it is refused. */
   readonly endless: Map<string, number>;
-  sampling: Sampling;
+  /** True while the time limit runs. */
+  isLimited: boolean;
+  /** The question that the module is answering. */
+  asked: Uint8Array | undefined;
   application: Application;
   /** The last snapshot and the commands since then, which rebuild the state if `apply` throws halfway. */
   base: Uint8Array | undefined;
@@ -105,7 +108,8 @@ export function createApplicationMachine(options: StateMachineOptions, hosted: H
     version,
     module,
     endless: new Map(),
-    sampling: {},
+    isLimited: false,
+    asked: undefined,
     application,
     base,
     journal: [],
@@ -121,11 +125,12 @@ export function createApplicationMachine(options: StateMachineOptions, hosted: H
         ? builtIn.apply(payload, client, index)
         : encodeOutcomeInPlace(applyCommand(own, payload, { client, index, time: builtIn.now() })),
     query: (question) => {
-      if (sameBytes(question.subarray(0, questionPrefix.length), questionPrefix))
+      if (isForApplication(question))
         return encodeOutcomeInPlace(answer(own, question.subarray(questionPrefix.length)));
       if (decodeQuestion(question) === undefined) return builtIn.query(question);
       return encodeOutcomeInPlace(failed(`Error: ${contractsOffText}; query the module "${applicationPath}"`));
     },
+    queryLimit: { covers: isForApplication, run: (queries) => runLimited(own, queries) },
     clockShown: (validator) => builtIn.reported(validator).time,
     snapshot,
     freeze: () => inPieces(snapshot()),
@@ -142,8 +147,7 @@ function versionsOf(own: Running): Versions {
     trial: (hash) => trial(own, own.moduleOf(hash)),
     change: (hash, index) => {
       const next = continueWith(own, hash);
-      if (next.ok)
-        Object.assign(own, next.value, { journal: [], journalBytes: 0, failures: 0, endless: new Map(), sampling: {} });
+      if (next.ok) Object.assign(own, next.value, { journal: [], journalBytes: 0, failures: 0, endless: new Map() });
       else own.warn(`the application's new version failed at index ${index}, so the old one stays: ${next.reason}`);
       return next.ok;
     },
@@ -241,26 +245,60 @@ function rollBack(own: Running, where: string): void {
   if (own.journal.length > 0) rebase(own);
 }
 
+function isForApplication(question: Uint8Array): boolean {
+  return sameBytes(question.subarray(0, questionPrefix.length), questionPrefix);
+}
+
 function answer(own: Running, question: Uint8Array): Outcome {
-  const { endless, hung, version, queryMsMax = stuckMs } = own;
+  const { endless, hung, version } = own;
   if (hung?.has(version, question)) return failed(hungText);
-  const tooLong = `the application did not answer this query within ${queryMsMax / 1000} s`;
   for (const [known, until] of endless) if (until < performance.now()) endless.delete(known);
-  if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLong}`);
+  if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLongText(own)}`);
+  if (own.isLimited) return askModule(own, question);
+  let outcome = failed(`Error: ${tooLongText(own)}`);
+  runLimited(own, () => {
+    outcome = askModule(own, question);
+  });
+  return outcome;
+}
+
+function askModule(own: Running, question: Uint8Array): Outcome {
+  own.asked = question;
+  own.hung?.begin(own.version, question);
   try {
-    const run = (): ApplicationResult => own.application.query(question);
-    const limited = isLimitDue(own.sampling, performance.now()) ? () => withTimeLimit(queryMsMax, run) : run;
-    return { ...(hung === undefined ? limited() : hung.watch(version, question, limited)), diff: [] };
+    return { ...own.application.query(question), diff: [] };
   } catch (error) {
-    if (!(error instanceof TimedOut)) return refusal(own, "in a query", error);
-    // Its client may retry for longer than the question is refused, or ask a similar one.
-    own.sampling = { strictUntil: Number.POSITIVE_INFINITY };
-    endless.set(textOfBytes(question), performance.now() + refusedMs);
-    own.warn(`${tooLong}: ${JSON.stringify(applicationText(question).slice(0, 100))}`);
-    // It was stopped at any point, perhaps while it filled a cache.
-    rollBack(own, "after a query");
-    return failed(`Error: ${tooLong}`);
+    return refusal(own, "in a query", error);
+  } finally {
+    own.hung?.end();
+    own.asked = undefined;
   }
+}
+
+function runLimited(own: Running, queries: () => void): void {
+  own.isLimited = true;
+  try {
+    withTimeLimit(own.queryMsMax ?? stuckMs, queries);
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    // The time can also run out between two queries, if the process was suspended.
+    if (own.asked !== undefined) refuseEndless(own, own.asked);
+  } finally {
+    own.isLimited = false;
+  }
+}
+
+function refuseEndless(own: Running, question: Uint8Array): void {
+  own.hung?.end();
+  own.asked = undefined;
+  own.endless.set(textOfBytes(question), performance.now() + refusedMs);
+  own.warn(`${tooLongText(own)}: ${JSON.stringify(applicationText(question).slice(0, 100))}`);
+  // It was stopped at any point, perhaps while it filled a cache.
+  rollBack(own, "after a query");
+}
+
+function tooLongText({ queryMsMax = stuckMs }: Running): string {
+  return `the application did not answer this query within ${queryMsMax / 1000} s`;
 }
 
 /** The outcome leaves out an exception's message, which may differ between versions of Node.js. */

@@ -9,7 +9,9 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 export type HungQueries = {
   /** True if an earlier process ended while this version was stuck in this question. */
   readonly has: (version: string, question: Uint8Array) => boolean;
-  readonly watch: <T>(version: string, question: Uint8Array, run: () => T) => T;
+  readonly begin: (version: string, question: Uint8Array) => void;
+  /** Does nothing if no query has begun. */
+  readonly end: () => void;
 };
 
 /** `cells[0]` is odd while a query runs, and `cells[1]` is the length of its version and question in `bytes`. */
@@ -44,19 +46,19 @@ export function openHungQueries(file: string, warn: (text: string) => void): Hun
   const lines = new Set(existsSync(file) ? readFileSync(file, "utf8").split("\n").filter(Boolean) : []);
   return {
     has: (version, question) => lines.size > 0 && lines.has(`${version} ${bytesToHex(question)}`),
-    watch: (version, question, run) => {
+    begin: (version, question) => {
       const { cells, bytes } = watched.get(file) ?? startWatcher(file, warn);
       const kept = question.subarray(0, questionBytesMax);
       bytes.write(version, "latin1");
       bytes.set(kept, versionBytes);
       Atomics.store(cells, 1, versionBytes + kept.length);
       Atomics.add(cells, 0, 1);
-      try {
-        return run();
-      } finally {
-        Atomics.add(cells, 0, 1);
-        Atomics.notify(cells, 0);
-      }
+    },
+    end: () => {
+      const cells = watched.get(file)?.cells;
+      if (cells === undefined) return;
+      Atomics.add(cells, 0, Atomics.load(cells, 0) & 1);
+      Atomics.notify(cells, 0);
     },
   };
 }

@@ -1,6 +1,7 @@
 /** Creates a cluster's state machine, from its members and with the same verdict on a signature everywhere. */
 
 import { readFileSync } from "node:fs";
+import type { QueryLimit } from "../../actors/applier/applier-state.ts";
 import type { ReportCodec } from "../../actors/applier/reports.ts";
 import { afterCommitted } from "../../consensus/committed-change.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
@@ -32,6 +33,7 @@ export type NodeStateMachine = StateMachine & {
   readonly reportCodec: ReportCodec;
   /** Present in a cluster with an application. */
   readonly versions?: Versions;
+  readonly queryLimit?: QueryLimit;
   /** True if this client's commands change the configuration. They always take effect, also with a used request number. */
   readonly isChange: (client: number) => boolean;
   /** The clients whose request numbers begin again after the change that was applied last. */
@@ -65,7 +67,7 @@ export function createNodeStateMachine(
     rules: rulesOf(configuration.rules),
     ...(state === undefined ? {} : { state }),
   };
-  const machine: StateMachine & Pick<NodeStateMachine, "versions"> =
+  const machine: StateMachine & Pick<NodeStateMachine, "versions" | "queryLimit"> =
     application === undefined ? createStateMachine(options) : createApplicationMachine(options, application);
   let present = configuration;
   let renumbered: readonly ClientId[] = [];

@@ -3,32 +3,12 @@ import { type Context, createContext, Script } from "node:vm";
 
 export class TimedOut extends Error {}
 
-/** Times on the clock of `performance.now`. */
-export type Sampling = {
-  /** Every call before this time gets the limit. */
-  strictUntil?: number;
-  /** A token bucket: each later limit moves this forward by `intervalMs`. */
-  usedUntil?: number;
-};
-
-/** After a restart, the call that hung comes again within this time. */
-const strictMs = 30_000;
-const intervalMs = 5;
-const burstMs = 5000;
-
-/** Each limit starts and joins a thread, which takes 0.2 ms or more. So a lasting flood of calls gets only 200 limits a second. */
-export function isLimitDue(sampling: Sampling, now: number): boolean {
-  sampling.strictUntil ??= now + strictMs;
-  if (now < sampling.strictUntil) return true;
-  const usedUntil = Math.max(sampling.usedUntil ?? 0, now - burstMs) + intervalMs;
-  if (usedUntil > now) return false;
-  sampling.usedUntil = usedUntil;
-  return true;
-}
-
 let runner: { readonly context: Context; readonly script: Script } | undefined;
 
-/** Throws `TimedOut` after `ms` milliseconds. The function's `finally` blocks do not run then. */
+/**
+ * Throws `TimedOut` after `ms` milliseconds. The function's `finally` blocks do not run then.
+ * Each call starts and joins a thread. That takes 0.2 ms, and several milliseconds while the processors are busy.
+ */
 export function withTimeLimit<T>(ms: number, run: () => T): T {
   runner ??= { context: createContext(), script: new Script("run()") };
   const { context, script } = runner;

@@ -12,7 +12,6 @@ import { podFiles } from "../../cluster/ops/export/pod-files.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { reportCodec } from "../../cluster/replica/report-codec.ts";
-import { isLimitDue } from "../../cluster/replica/time-limit.ts";
 import { loadApplication } from "../../config/files/application-file.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { CreateApplication } from "../../state-machine/application.ts";
@@ -190,13 +189,6 @@ test("an endless query ends with an error, and its repeats do not run", (t) => {
     t.regex(showOutcome(machine.query(Buffer.from("application\nloop"))).text, /within 0.2 s/);
   t.true(runs <= 1);
   t.is(machine.snapshot().at(-1), 0);
-});
-
-test("all queries have the time limit at first, and later unless they flood", (t) => {
-  const sampling = {};
-  const limitedAt = (ms: number): number =>
-    Array.from({ length: 3000 }).filter(() => isLimitDue(sampling, 90_000 + ms)).length;
-  t.deepEqual([0, 29_999, 30_000, 31_000, 60_000].map(limitedAt), [3000, 3000, 1000, 200, 1000]);
 });
 
 test("the page's command bundles a CommonJS package", async (t) => {

@@ -1,0 +1,134 @@
+/** The applier with a real application: waiting queries share one time limit, which still ends each endless one. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "ava";
+import { receive, start } from "../../actors/applier.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { type HungQueries, openHungQueries } from "../../cluster/replica/hung-queries.ts";
+import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
+import type { CreateApplication } from "../../state-machine/application.ts";
+import { configurationOf } from "../../wire/configuration.ts";
+import { bindQuestion, innerOutcomeOf } from "../../wire/receipt-question.ts";
+import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
+import { temporaryFolder } from "../cli/juno-process.ts";
+import { eventually } from "../e2e/cluster-processes.ts";
+import { idleIo } from "./echo-machine.ts";
+
+const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+
+/** The applier's clock moves only while a query hangs. `onClock` runs at each reading. */
+function applierWith(queryMsMax: number, hung?: HungQueries) {
+  const seen = { now: 0, limits: 0, warnings: [] as string[], onClock: (): unknown => undefined };
+  const create: CreateApplication = () => {
+    let isHalfway = false;
+    return {
+      apply: () => ({ ok: true, text: "" }),
+      query: (bytes) => {
+        const question = Buffer.from(bytes).toString();
+        if (question === "throw") throw new Error("thrown");
+        if (question.startsWith("loop")) {
+          isHalfway = true;
+          seen.now += queryMsMax;
+          block();
+        }
+        return { ok: !isHalfway, text: isHalfway ? "halfway" : question };
+      },
+      snapshot: () => new Uint8Array(),
+    };
+  };
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 5 });
+  const warn = (text: string): void => void seen.warnings.push(text);
+  const hosted = { first: "0".repeat(64), moduleOf: () => ({ create, commandMs: 0 }), warn, queryMsMax, hung };
+  const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
+  const { queryLimit: limit } = machine;
+  if (limit === undefined) throw new Error("an application has a limit");
+  const run = (queries: () => void): void => {
+    seen.limits++;
+    limit.run(queries);
+  };
+  const now = (): number => {
+    seen.onClock();
+    return seen.now;
+  };
+  const io = { ...idleIo, machine: { ...machine, queryLimit: { ...limit, run } }, now, later: () => undefined };
+  const state = start({ checkpointEvery: 1_000_000 }, io);
+  const questions: Uint8Array[] = [];
+  const ask = (client: number, text: string, module = "application\n"): void => {
+    const request = questions.push(Buffer.from(module + text)) as RequestId;
+    const question = bindQuestion(Buffer.from(module + text));
+    receive(state, { kind: "query", query: { client: client as ClientId, request, index: 0 as LogIndex, question } });
+  };
+  const answers = (): string[] =>
+    receive(state, { kind: "drained" }).flatMap(({ mail }) =>
+      mail.kind === "queryResponse"
+        ? [showOutcome(innerOutcomeOf(questions[mail.request - 1], mail.outcome) ?? new Uint8Array()).text]
+        : [],
+    );
+  return { seen, ask, answers };
+}
+
+test("all waiting queries share one limit, and other questions need none", (t) => {
+  const { seen, ask, answers } = applierWith(60_000);
+  const texts = Array.from({ length: 300 }, (_, client) => `q${client}`);
+  for (const [client, text] of texts.entries()) ask(client, text);
+  t.deepEqual(answers(), texts);
+  ask(0, "juno/quotas", "");
+  t.is(answers().length, 1);
+  t.deepEqual(answers(), []);
+  t.is(seen.limits, 1);
+});
+
+test("a query that throws does not end the turn", (t) => {
+  const { ask, answers } = applierWith(60_000);
+  for (const text of ["a", "throw", "b"]) ask(1, text);
+  t.deepEqual(answers(), ["a", "Error: the application threw an exception; see a node's log", "b"]);
+});
+
+test("an endless query amid a flood is ended, its client pauses, and no other answer is lost", (t) => {
+  const { seen, ask, answers } = applierWith(1000);
+  const tooLong = "Error: the application did not answer this query within 1 s";
+  for (let turn = 0; turn < 5; turn++) {
+    for (let client = 0; client < 400; client++) ask(client, "flood");
+    t.is(answers().length, 400);
+  }
+  ask(1, "before");
+  ask(2, "loop");
+  ask(2, "paused");
+  ask(3, "after");
+  ask(4, "loop");
+  t.deepEqual(answers(), ["before", tooLong]);
+  t.deepEqual(answers(), ["after", tooLong]);
+  t.is(seen.warnings.length, 1);
+  seen.now += 3000;
+  t.deepEqual(answers(), ["paused"]);
+});
+
+test("if the time runs out between two queries, neither is blamed", (t) => {
+  const { seen, ask, answers } = applierWith(1000);
+  for (const text of ["a", "b", "c"]) ask(1, text);
+  let readings = 0;
+  seen.onClock = () => seen.limits === 1 && ++readings === 3 && block();
+  t.deepEqual([...answers(), ...answers()], ["a", "b", "c"]);
+  t.is(seen.limits, 2);
+  t.deepEqual(seen.warnings, []);
+});
+
+test("a query that the limit has ended is not remembered as hung", async (t) => {
+  const { path, remove } = temporaryFolder();
+  t.teardown(remove);
+  const file = join(path, "hung-queries");
+  const hung = openHungQueries(file, t.fail);
+  const { ask, answers } = applierWith(200, {
+    ...hung,
+    // Waits for the note, so that the test does not depend on the watcher's period.
+    end: () => {
+      while (!existsSync(file)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+      hung.end();
+    },
+  });
+  ask(1, "loop");
+  t.regex(answers().join(), /did not answer/);
+  await eventually("the note's removal", async () => readFileSync(file, "utf8") === "" || undefined);
+});
