@@ -23,7 +23,7 @@ const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, war
 export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", headline: /./, measure, pictures: () => [] };
 
 export async function check(context: Context, flags: CheckFlags): Promise<void> {
-  const bounds = readBounds(flags.bounds ?? boundsFile);
+  const bounds = boundsWith(flags.bounds);
   if (!bounds.ok) {
     fail(context, exitCodes.usage, bounds.reason);
     return;
@@ -69,6 +69,14 @@ async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
     session.say(`${name} took ${Math.round((performance.now() - startedAt) / 1000)} s`);
   }
   return { settings: sizes, rows, samples: [], errors, notes: [] };
+}
+
+/** A user's file may be older than some ratios, which then keep their usual bounds. */
+function boundsWith(file: string | undefined): ReturnType<typeof readBounds> {
+  const usual = readBounds(boundsFile);
+  if (file === undefined || !usual.ok) return usual;
+  const own = readBounds(file);
+  return own.ok ? { ok: true, value: { ...usual.value, ...own.value } } : own;
 }
 
 function reasonToSkip(name: RatioGroupName, { only, quick: isQuick }: CheckFlags): string | undefined {

@@ -50,7 +50,7 @@ const checkCommand = buildCommand<CheckFlags, [], Context>({
       bounds: {
         kind: "parsed",
         parse: textOf,
-        brief: "The bounds; bench/bounds.json unless given",
+        brief: "Bounds that replace those of bench/bounds.json",
         placeholder: "file",
         optional: true,
       },

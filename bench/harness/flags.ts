@@ -134,6 +134,7 @@ export const ratioGroupNames = [
   "money",
   "signed",
   "queries",
+  "application",
   "leader",
   "links",
   "flood",

@@ -1,5 +1,6 @@
 /** All groups of ratios, by the names that `juno bench check --only` takes. */
 import type { RatioGroupName } from "../../harness/flags.ts";
+import { applicationRatios } from "./application.ts";
 import { libraryRatios, moneyRatios, queryRatios, signedRatios } from "./contracts.ts";
 import { dealRatios } from "./deals.ts";
 import { batchingRatios, clientRatios, longFloodRatios, sizeRatios } from "./demo.ts";
@@ -24,6 +25,7 @@ export const ratioGroups: Readonly<Record<RatioGroupName, RatioGroup>> = {
   money: moneyRatios,
   signed: signedRatios,
   queries: queryRatios,
+  application: applicationRatios,
   leader: leaderRatios,
   links: linkRatios,
   flood: longFloodRatios,
