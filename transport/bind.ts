@@ -4,6 +4,7 @@ import type { Server } from "node:net";
 import { dirname } from "node:path";
 import { type Address, formatAddress } from "./address.ts";
 import { clearStaleSocket, flawOfSocketFiles, ipcPathBytesMax, pathTooLong } from "./ipc-path.ts";
+import { takenPortHint } from "./outgoing-ports.ts";
 
 const corrections: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is taken; stop the process that holds it or choose another port",
@@ -25,7 +26,10 @@ const corrections: Readonly<Record<string, string>> = {
  */
 export async function bind(server: Server, address: Address): Promise<Address> {
   if (address.scheme === "ipc") await bindIpc(server, address);
-  else await listenOn(server, address).catch((error: NodeJS.ErrnoException) => fail(address, correctionOf(error)));
+  else
+    await listenOn(server, address).catch((error: NodeJS.ErrnoException) =>
+      fail(address, correctionOf(error, address.port)),
+    );
   const bound = server.address();
   if (address.scheme === "ipc" || bound === null || typeof bound === "string") return address;
   return { ...address, port: bound.port };
@@ -67,8 +71,9 @@ function listenOn(server: Server, address: Address): Promise<void> {
   });
 }
 
-function correctionOf(error: NodeJS.ErrnoException): string {
-  return corrections[error.code ?? ""] ?? `${error.message}; correct the address`;
+function correctionOf(error: NodeJS.ErrnoException, port = 0): string {
+  const hint = error.code === "EADDRINUSE" ? takenPortHint(port) : "";
+  return (corrections[error.code ?? ""] ?? `${error.message}; correct the address`) + hint;
 }
 
 function fail(address: Address, correction: string): never {

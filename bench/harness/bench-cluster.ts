@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
+import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { flawOfSharedFiles } from "../../cluster/ops/launch/capacity.ts";
 import { groupName, processGroups, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
@@ -121,6 +122,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   const dir = mkdtempSync(join(tmpdir(), "juno-bench-"));
   cleaning.defer(() => rmSync(dir, { recursive: true, force: true }));
   const layout = mustHave(await initFiles(dir, options));
+  if (options.basePort !== undefined) process.stderr.write(clusterPortsWarning(layout));
   await options.prepare?.(layout);
   if (options.nodesCheckout !== undefined) removeDefaults(layout);
   const cluster = cleaning.use(runCluster(layout, options));

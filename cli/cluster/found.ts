@@ -1,9 +1,11 @@
 /** `juno found`: several organisations start a cluster, and each makes its own keys. */
+
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type FounderCard, readFounderCard } from "../../cluster/ops/found/founder-card.ts";
 import { type JoinOptions, joinFounders } from "../../cluster/ops/found/join-founders.ts";
 import { type FounderOptions, newFounder } from "../../cluster/ops/found/new-founder.ts";
+import { portsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { configurationOf, thresholdOf } from "../../wire/configuration.ts";
@@ -16,6 +18,8 @@ export async function foundCard(this: Context, flags: FounderOptions): Promise<v
   const card = await newFounder(flags);
   if (!card.ok) return fail(this, exitCodes.usage, card.reason);
   this.process.stdout.write(`${card.value}\n`);
+  const written = readFounderCard(card.value);
+  if (written.ok) this.process.stderr.write(portsWarning([written.value.peers, written.value.clients]));
   const next = commandLine("found", "join", "--dir", flags.dir, card.value);
   this.process.stderr.write(
     `Send this card to the other founders; it contains no secret.\nNext: ${next} THEIR_CARDS...\n`,

@@ -2,6 +2,7 @@
 
 import { join, relative, sep } from "node:path";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
+import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { commandLine, shellWord } from "../../config/juno-command.ts";
 import type { Layout } from "../../config/layouts.ts";
@@ -54,6 +55,7 @@ export async function init(this: Context, flags: InitFlags): Promise<void> {
   const { genesis, nodes, clients, admins, gateway } = made.value;
   const configs = [...nodes, ...clients, ...admins].map(({ config }) => config);
   this.process.stdout.write(`${[genesis, ...configs, gateway].join("\n")}\n`);
+  this.process.stderr.write(clusterPortsWarning(made.value));
   const next = hosts === undefined ? `Next: ${commandLine("up", "--dir", dir)}` : copyCommands(made.value, dir, hosts);
   this.process.stderr.write(`${validatorsText(nodes.length)}.\n${sharingLine(flags, nodes.length)}${next}\n`);
 }

@@ -1,15 +1,22 @@
 /** `juno up --detach`: runs `juno up` as a process of its own, and returns when the cluster is ready. */
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isClusterReady, isLate, type ReadinessWait } from "../../cluster/ops/launch/cluster-readiness.ts";
+import {
+  isClusterReady,
+  isLate,
+  isQuorumLost,
+  type ReadinessWait,
+  type Statuses,
+} from "../../cluster/ops/launch/cluster-readiness.ts";
+import { givenUpIn } from "../../cluster/ops/launch/given-up.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
 import { timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
-import { startProgressOf, stepsOfStart } from "../../cluster/ops/launch/start-progress.ts";
-import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import { startProgressOf } from "../../cluster/ops/launch/start-progress.ts";
+import { createStartWatch, lookAtNodes, lookMs } from "../../cluster/ops/launch/start-watch.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -25,18 +32,29 @@ export type Launch = {
   readonly processes: number | undefined;
 };
 
-type Cluster = Launch & { readonly dir: string; readonly nodes: readonly NodeConfig[] };
+type Cluster = Launch & {
+  readonly dir: string;
+  readonly nodes: readonly NodeConfig[];
+  /** The names of the nodes' folders. */
+  readonly names: readonly string[];
+};
+
+/** The launcher's process, and the lines that it has written so far. */
+type Launcher = { readonly child: ChildProcess; readonly readLog: () => string };
 
 const readyWithinMs = 120_000;
-const lookMs = 200;
 const answerMs = 2_000;
 /** Without a terminal, the progress is a line this often. */
 const lineMs = 10_000;
+/** Enough for the reasons of several processes, or for one stack trace. */
+const quotedLinesMax = 30;
 
 export async function upDetached(context: Context, cluster: Cluster): Promise<void> {
   const { dir, gateway, env, processes } = cluster;
   const log = join(dir, "up.log");
-  const output = openSync(log, "a", 0o600);
+  using held = new DisposableStack();
+  const output = held.adopt(openSync(log, "a", 0o600), closeSync);
+  const input = held.adopt(openSync(log, "r"), closeSync);
   const earlierBytes = fstatSync(output).size;
   const args = [junoEntry(), "up", "--dir", dir, ...(gateway === undefined ? ["--no-gateway"] : [])];
   if (processes !== undefined) args.push("--processes", `${processes}`);
@@ -47,21 +65,24 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
     windowsHide: true,
     stdio: ["ignore", "ignore", output],
   });
-  closeSync(output);
+  const readLog = (): string => textFrom(input, earlierBytes);
   const stopping = commandLine("down", "--dir", dir);
   const progress = createProgress(context.process.stderr, "nodes", env.NO_COLOR, lineMs);
-  const end = await untilReady(cluster, child, progress).finally(() => {
+  const end = await untilReady(cluster, { child, readLog }, progress).finally(() => {
     progress.finish();
     child.unref();
   });
   if (end === "stopped") {
-    const lines = readFileSync(log).subarray(earlierBytes).toString().trimEnd();
-    fail(context, exitCodes.failed, `the cluster stopped while it was starting:\n${lines}`);
+    fail(context, exitCodes.failed, `the cluster stopped while it was starting:\n${readLog().trimEnd()}`);
+  } else if (end === "no quorum") {
+    const next = `The launcher still restarts nodes that crash. To stop it: ${stopping}`;
+    fail(context, exitCodes.failed, `too few nodes can start for a quorum. ${givenUpText(readLog(), log)}\n${next}`);
   } else if (end === "late") {
     fail(context, exitCodes.pending, `the cluster runs, but does not answer yet; see ${log}. To stop it: ${stopping}`);
   } else {
     const layout = layoutLine(end.filter((status) => status !== undefined));
     if (layout !== undefined) context.process.stderr.write(`${layout}\n`);
+    if (givenUpIn(readLog()).length > 0) context.process.stderr.write(`${givenUpText(readLog(), log)}\n`);
     const late = cluster.nodes.filter((_, at) => isLate(end[at])).map(({ node }) => node.name);
     if (late.length > 0)
       context.process.stderr.write(
@@ -71,40 +92,45 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
   }
 }
 
-/** Resolves to each node's status, if it answers, once the cluster is ready. */
-async function untilReady(
-  cluster: Cluster,
-  launcher: ChildProcess,
-  progress: Progress,
-): Promise<readonly (NodeStatus | undefined)[] | "stopped" | "late"> {
-  const scale = timeoutScaleIn(cluster.nodes.length, cluster.processes);
-  const until = performance.now() + readyWithinMs * scale;
-  const wait: ReadinessWait = { gateway: cluster.gateway, env: cluster.env, scale };
-  let steps = cluster.nodes.map(() => 0);
-  for (;;) {
-    const answers = await readStatuses(cluster);
-    const statuses = answers.map((answer) => (answer.ok ? answer.value : undefined));
-    // A busy node may miss an answer, and has not gone back for that.
-    steps = answers.map((answer, at) =>
-      Math.max(steps[at] ?? 0, stepsOfStart(answer.ok ? answer.value : answer.silent)),
-    );
-    const { part, text } = startProgressOf(steps);
-    progress.update(
-      part,
-      1,
-      text ??
-        (cluster.gateway === undefined || statuses.some(isLate)
-          ? "waiting for the nodes to catch up"
-          : "waiting for the gateway"),
-    );
-    if (await isClusterReady(wait, statuses)) return statuses;
-    if ((launcher.exitCode ?? launcher.signalCode) !== null) return "stopped";
-    if (performance.now() > until) return "late";
-    await sleep(lookMs * scale);
-  }
+function textFrom(file: number, offset: number): string {
+  const bytes = Buffer.alloc(Math.max(0, fstatSync(file).size - offset));
+  return bytes.toString("utf8", 0, readSync(file, bytes, { position: offset }));
 }
 
-function readStatuses({ nodes, processes }: Cluster): Promise<Awaited<ReturnType<typeof readStatus>>[]> {
-  const waitMs = answerMs * timeoutScaleIn(nodes.length, processes);
-  return Promise.all(nodes.map(({ node }) => readStatus(node.data, waitMs, "brief")));
+/** Quotes the processes' lines without the launcher's summaries. A process that keeps crashing repeats its reason, which is quoted once. */
+function givenUpText(text: string, log: string): string {
+  const lines = text.split("\n").filter((line) => line.includes(" | ") && !line.endsWith(" commands/s"));
+  const distinct = new Set(lines.reverse());
+  return [`Some processes failed; from ${log}:`, ...[...distinct].slice(0, quotedLinesMax).reverse()].join("\n");
+}
+
+/** Resolves to each node's status, if it answers, once the cluster is ready. */
+async function untilReady(
+  { nodes, names, processes, gateway, env }: Cluster,
+  { child, readLog }: Launcher,
+  progress: Progress,
+): Promise<Statuses | "stopped" | "no quorum" | "late"> {
+  const scale = timeoutScaleIn(nodes.length, processes);
+  const until = performance.now() + readyWithinMs * scale;
+  const givenUp = new Set<string>();
+  const wait: ReadinessWait = { gateway, env, scale, names, givenUp };
+  const ids = nodes.map(({ node }) => node.id);
+  const asks = nodes.map(
+    ({ node }) =>
+      () =>
+        readStatus(node.data, answerMs * scale, "brief"),
+  );
+  const watch = createStartWatch(asks, scale);
+  for (; ; await sleep(lookMs)) {
+    for (const name of givenUpIn(readLog())) givenUp.add(name);
+    await lookAtNodes(watch);
+    const { statuses, steps } = watch;
+    const { part, text } = startProgressOf(steps);
+    const awaited = gateway === undefined || statuses.some(isLate) ? "the nodes to catch up" : "the gateway";
+    progress.update(part, 1, text ?? `waiting for ${awaited}`);
+    if (await isClusterReady(wait, statuses)) return statuses;
+    if ((child.exitCode ?? child.signalCode) !== null) return "stopped";
+    if (isQuorumLost(wait, statuses, ids)) return "no quorum";
+    if (performance.now() > until) return "late";
+  }
 }

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { newApplicationCopy } from "../../cluster/ops/init/write-cluster.ts";
 import { capacityHere, flawOfCapacity, memoryWarning } from "../../cluster/ops/launch/capacity.ts";
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
@@ -73,6 +74,7 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     return;
   }
   if (warning !== undefined) stderr.write(`warning: ${warning}\n`);
+  stderr.write(clusterPortsWarning(layout.value, givenEnv));
   if (isNew)
     stderr.write(`Created a cluster of ${plural(nodes.length, "node")} in ${dir}\n${sharingLine(flags, nodes.length)}`);
   stderr.write(advice === undefined ? text : `${advice}\n`);
@@ -82,7 +84,8 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
   );
   const gateway = flags.gateway ? await findGateway(this, layout.value, configs.value) : undefined;
   const launch = { gateway, env: { ...givenEnv, ...planEnv }, processes };
-  if (flags.detach) return upDetached(this, { dir: flags.dir, nodes: configs.value, ...launch });
+  if (flags.detach)
+    return upDetached(this, { dir: flags.dir, nodes: configs.value, names: nodes.map(({ name }) => name), ...launch });
   const pinned = [
     ...browserLines(gateway, launch.env),
     `In another terminal: ${commandLine("repl", "--dir", flags.dir)}`,

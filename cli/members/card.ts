@@ -4,6 +4,7 @@ import { randomInt } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/ops/init/new-member.ts";
+import { portsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import { because } from "../../config/files/because.ts";
 import { configurationIn, readKnownConfiguration } from "../../config/files/known-configuration.ts";
@@ -73,14 +74,16 @@ export async function makeCard(
     return fail(context, exitCodes.failed, written.reason);
   }
   context.process.stdout.write(`${file}\n`);
-  sayUnsigned(context, made.value);
+  sayNewMember(context, made.value);
   const verb = kind === "node" ? "member" : kind;
   context.process.stderr.write(
     `Next, where an admin's key is: ${commandLine(verb, "add", `${made.value.member.name}.card`)}\n`,
   );
 }
 
-export function sayUnsigned({ process: { stderr } }: Context, { unsigned }: NewMember): void {
+/** Says what may keep a new member from starting. */
+export function sayNewMember({ process: { stderr } }: Context, { unsigned, member }: NewMember): void {
+  stderr.write(portsWarning([member.peers, member.clients]));
   if (unsigned === undefined) return;
   const next = commandLine("keys", "certify", "cert.pem");
   stderr.write(`The TLS authority must sign ${unsigned}: bring it to an admin, run ${next} there, and put it back\n`);

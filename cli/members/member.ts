@@ -10,7 +10,7 @@ import type { InForce } from "../../wire/configuration.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { cardOf, makeMember, sayUnsigned } from "./card.ts";
+import { cardOf, makeMember, sayNewMember } from "./card.ts";
 import { readCard } from "./change/card.ts";
 import type { Opened } from "./change/open-operator.ts";
 import { type ChangeFlags, runChange } from "./change/run-change.ts";
@@ -95,7 +95,7 @@ function keepOrRemove(
   const folders = made === undefined ? undefined : readMemberFolders(flags.dir, context.process.env);
   if (made === undefined || folders?.ok !== true) return;
   if (next !== undefined) writeKnownConfiguration(configurationIn(made.folder), folders.value.clusterId, next);
-  if (next !== undefined || context.process.exitCode === exitCodes.pending) sayUnsigned(context, made);
+  if (next !== undefined || context.process.exitCode === exitCodes.pending) sayNewMember(context, made);
   else removeFolder(folders.value, made);
 }
 

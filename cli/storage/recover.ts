@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { findOldCluster, type OldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
@@ -79,6 +80,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   // The successor's own part of the history begins with its module.
   if (application.value !== undefined) await loadApplication(application.value);
   stdout.write(`${(await carryHistory(this, old.value, made.value)).join("\n")}\n`);
+  stderr.write(clusterPortsWarning(made.value.layout));
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
 }
 

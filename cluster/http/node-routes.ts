@@ -2,9 +2,11 @@
  * Serves a node's health, metrics and status over HTTP, for probes, Prometheus and people. It accepts only GET, never asks for the hash
  * of the state, and asks the actors at most once a second, however many readers there are.
  */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { because } from "../../config/files/because.ts";
 import { formatHttpAddress, type HttpAddress, isLoopback } from "../../config/http-address.ts";
+import { takenPortHint } from "../../transport/outgoing-ports.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
 import { hasToken, hostNameOf, isSameOrigin } from "./guards.ts";
@@ -37,7 +39,7 @@ export async function serveHttp(options: HttpOptions): Promise<Closable & { read
   };
   const limits = { connectionsMax, headerBytesMax, requestMs, drainMs: 0 };
   return listenHttp({ address, limits, answer }).catch((error: NodeJS.ErrnoException) => {
-    const why = error.code === "EADDRINUSE" ? "the port is taken" : because(error);
+    const why = error.code === "EADDRINUSE" ? `the port is taken${takenPortHint(address.port)}` : because(error);
     throw new Error(
       `[listen] http: cannot listen on ${formatHttpAddress(address)}: ${why}; choose another port, or "off"`,
     );

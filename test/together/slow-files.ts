@@ -76,7 +76,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "operator/*",
       "pages/help/*",
       "pages/operating-*",
-      "processes/{terminal,up}",
+      "processes/{terminal,up,up-crashes}",
     ],
     together: ["cli/repl", "cluster/ops/launch/launcher"],
   },

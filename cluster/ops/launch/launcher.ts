@@ -10,6 +10,7 @@ import { gatewayDrainMs } from "../../http/limits.ts";
 import { leftOutText, nodeOfLine } from "../../text-log.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { isClusterReady } from "./cluster-readiness.ts";
+import { crashesMax, gatewayName, givenUpLine } from "./given-up.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
@@ -73,12 +74,13 @@ export async function up(options: UpOptions): Promise<UpReport> {
     if (code !== "ENOSPC" && code !== "EDQUOT") closed.abort();
   };
   for (const output of [options.stdout, options.stderr]) output.on("error", onError);
+  const start: Start = { isReady: false, givenUp: new Set() };
   const nodes = folders
     .filter((config) => config.ok)
     .map(({ value: { node } }, index) => ({ name: "", config: "", ...options.nodes[index], index, node }));
   for (const group of processGroups(nodes, options.processes)) {
     const members = group.map(({ node, ...member }) => ({ ...member, logName: node.name }));
-    const { supervisor: shared, leftOut } = superviseProcess(options, view, "start", members);
+    const { supervisor: shared, leftOut } = superviseProcess(options, view, start, "start", members);
     for (const { name, node, index } of group) {
       const state: Supervisor["state"] = () =>
         leftOut.has(index) ? { kind: "down", end: leftOutEnd } : shared.state();
@@ -92,17 +94,26 @@ export async function up(options: UpOptions): Promise<UpReport> {
     }
   }
   if (options.gateway !== undefined)
-    gateway = superviseProcess(options, view, "gateway", [
+    gateway = superviseProcess(options, view, start, "gateway", [
       { name: gatewayName, config: options.gateway, index: watched.length },
     ]).supervisor;
-  await run(options, watched, gateway, view, AbortSignal.any([options.stop, closed.signal]));
+  await run(options, watched, gateway, view, start, AbortSignal.any([options.stop, closed.signal]));
   view.close();
   for (const output of [options.stdout, options.stderr]) output.removeListener("error", onError);
   return report(watched);
 }
 
-const gatewayName = "gateway";
 const leftOutEnd: End = { code: 2, signal: null, how: "left out of its process" };
+
+/** `givenUp` names the members that kept crashing, or went down for good, before the cluster was ready. */
+type Start = { isReady: boolean; readonly givenUp: Set<string> };
+
+function giveUp(start: Start, view: View, members: readonly Member[]): void {
+  const names = members.map(({ name }) => name).filter((name) => !start.givenUp.has(name));
+  if (start.isReady || names.length === 0) return;
+  for (const name of names) start.givenUp.add(name);
+  view.log(undefined, givenUpLine(names));
+}
 
 /** A node or the gateway. */
 type Member = {
@@ -118,6 +129,7 @@ type Member = {
 function superviseProcess(
   options: UpOptions,
   view: View,
+  start: Start,
   verb: "start" | "gateway",
   members: readonly Member[],
 ): { readonly supervisor: Supervisor; readonly leftOut: ReadonlySet<number> } {
@@ -148,19 +160,23 @@ function superviseProcess(
       const own = logs.find(({ logName }) => writer !== undefined && logName === writer);
       // A line of the process itself, such as the reason for its end, concerns all its nodes.
       for (const log of own === undefined ? logs : [own]) log.write(line);
-      if (own !== undefined && line.includes(`"msg":"${leftOutText}`)) leftOut.add(own.index);
       if (isShared && own === undefined) view.log(undefined, `${subject}: ${line}`);
       else view.log((own ?? logs[0])?.index, line);
+      if (own === undefined || !line.includes(`"msg":"${leftOutText}`)) return;
+      leftOut.add(own.index);
+      giveUp(start, view, [own]);
     },
     onCrash: ({ how }, livedMs, waitMs) => {
       leftOut.clear();
       view.log(undefined, `${subject} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`);
+      if (supervisor.restarts() + 1 >= crashesMax) giveUp(start, view, members);
     },
     onGone: ({ code, how }) => {
       const wrong = isShared ? "the file that it names" : members[0]?.config;
       const next =
         code === 0 ? "another program or person stopped it" : `correct ${wrong}, then start the cluster again`;
       view.log(undefined, `${subject} is down and will not be restarted (${how}): ${next}`);
+      giveUp(start, view, members);
     },
   });
   for (const log of logs) void supervisor.down.then(log.close);
@@ -177,6 +193,7 @@ async function run(
   watched: readonly Watched[],
   gateway: Supervisor | undefined,
   view: View,
+  start: Start,
   stop: AbortSignal,
 ): Promise<void> {
   const nodes = watched.map(({ supervisor }) => supervisor);
@@ -195,7 +212,8 @@ async function run(
   onAbort(stop, onStop);
   if (options.kill !== undefined) onAbort(options.kill, onKill);
   let isLayoutShown = false;
-  const checkReady = readyCheck(options, watched, () => {
+  const checkReady = readyCheck(options, watched, start, () => {
+    start.isReady = true;
     if (!stop.aborted) view.ready();
   });
   const polling = poll(watched, options.pollMs ?? 500 * timeoutScaleIn(watched.length, options.processes), () => {
@@ -216,9 +234,11 @@ async function run(
 function readyCheck(
   { gateway, env, processes }: UpOptions,
   watched: readonly Watched[],
+  { givenUp }: Start,
   onReady: () => void,
 ): () => Promise<void> {
-  const wait = { gateway, env, scale: timeoutScaleIn(watched.length, processes) };
+  const names = watched.map(({ name }) => name);
+  const wait = { gateway, env, names, givenUp, scale: timeoutScaleIn(watched.length, processes) };
   let isDue = true;
   return async () => {
     if (!isDue) return;

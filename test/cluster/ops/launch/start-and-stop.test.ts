@@ -1,4 +1,5 @@
 /** Checks before a start, and the signals that stop. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
@@ -9,6 +10,7 @@ import { obstacleFor } from "../../../../cluster/ops/launch/preflight.ts";
 import { launchedMark } from "../../../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../../../config/node-config.ts";
 import { lockFolder } from "../../../../ledger/store/lock.ts";
+import { takenPortHint } from "../../../../transport/outgoing-ports.ts";
 import { waitUntil } from "../../../transport/wait-until.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
@@ -29,7 +31,7 @@ test("a port that is taken, and a node that runs, are found before anything star
   t.deepEqual(await obstacleFor([{ ...config, listen: { peers: free, clients } }]), {
     kind: "address",
     node: "node0",
-    reason: `cannot listen on ${clients}: the port is taken; stop the process that holds it or choose another port`,
+    reason: `cannot listen on ${clients}: the port is taken; stop the process that holds it or choose another port${takenPortHint(port)}`,
   });
 
   const lock = accepted(lockFolder(folder));
