@@ -6,7 +6,7 @@ import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./che
 import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
 import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
-import { placement, readSetup, setupLine } from "./harness/setup.ts";
+import { readSetup, setupLine } from "./harness/setup.ts";
 import type { Measured } from "./report/run-file.ts";
 import { type Row, summarize } from "./report/series.ts";
 
@@ -30,7 +30,7 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
   }
   await openSession(context, checkBenchmark, flags, async (session) => {
     const setup = readSetup(session.engine, flags.seed);
-    session.say(`${setupLine(setup)}; ${placement(setup.cores)}`);
+    session.say(`${setupLine(setup)}; ${setup.placed}`);
     const { rows, errors } = await measure(flags, session);
     session.endBar();
     const verdicts = judge(ratiosOf(rows, flags), bounds.value);

@@ -5,6 +5,7 @@ import { floodUnderFaults } from "./faults/flood-under-faults.ts";
 import { hasShares, sharePicture, shareTable } from "./faults/share-report.ts";
 import type { ExtentFlags, Fault, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { lengthFigures } from "./harness/flood-length.ts";
 import type { Answered } from "./harness/generator.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
@@ -77,6 +78,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
         row(run, ...figure);
       row(run, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
       row(run, busyMetric, "%", 100 * figures.busy);
+      for (const figure of lengthFigures(figures)) row(run, ...figure);
     };
     const recordSamples = (seen: readonly Sample[], run: number): void => {
       const shifted = seen.map((sample) => ({ ...sample, atMs: sample.atMs - (seen[0]?.atMs ?? 0) }));

@@ -35,7 +35,7 @@ import {
   titleOf,
   whiskersText,
 } from "./report/charts.ts";
-import { limitLine } from "./report/findings.ts";
+import { conditionsLine, limitLine } from "./report/findings.ts";
 import { refusalLine } from "./report/refusal-report.ts";
 import type { RunFile } from "./report/run-file.ts";
 import { withSameNames } from "./report/same-names.ts";
@@ -190,6 +190,7 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
         ...key,
         lineOf(loadOf),
         `${lineOf(({ setup }) => machineLine(setup))} ${whiskersText}`,
+        lineOf((run) => conditionsLine(run, loadOf(run))),
         lineOf((run) => limitLine(run)),
         lineOf(refusalLine),
         lineOf((run) => [...captionWarningsOf(run), ...(ownHeadingOf(run)?.warnings ?? [])].join(" ")),

@@ -5,6 +5,7 @@ import { capacityHere } from "../cluster/ops/launch/capacity.ts";
 import { processesAdvice } from "../cluster/ops/launch/process-groups.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
 import { equalFloods, floodEntrant, inFlightSetting } from "./harness/flood-entrant.ts";
+import { lengthFigures } from "./harness/flood-length.ts";
 import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { busyMetric, extentsOf } from "./harness/measure-flood.ts";
 import type { Observed } from "./harness/observe.ts";
@@ -76,6 +77,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       row("latency p99 in the flood", "ms", figures.p99Ms);
       for (const figure of [...mixedFigures(figures), ...refusalFigures(figures), ...figures.regional]) row(...figure);
       row(busyMetric, "%", 100 * figures.busy);
+      for (const figure of lengthFigures(figures)) row(...figure);
     };
     const floods = equalFloods(workload, { open, batch, ...extents.measured });
     return floodEntrant(

@@ -9,11 +9,25 @@ export function usableProcessors(): Checked<readonly number[]> {
   const probe = spawnSync("taskset", ["--version"], { stdio: "ignore" });
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {
-    const line = /^Cpus_allowed_list:\s*(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"));
-    const usable = processorsOf(line?.[1] ?? "");
+    const usable = allowedProcessors();
     return { ok: true, value: usable.toSorted((a, b) => siblingRank(a, usable) - siblingRank(b, usable)) };
   } catch {
     return { ok: false, reason: "/proc/self/status does not list the usable processors; this needs Linux" };
+  }
+}
+
+/** Throws except on Linux. */
+function allowedProcessors(): number[] {
+  const line = /^Cpus_allowed_list:\s*(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"));
+  return processorsOf(line?.[1] ?? "");
+}
+
+/** The cores that this process may use, without second hardware threads; undefined where that is unknown. */
+export function allowedPhysicalCores(): number | undefined {
+  try {
+    return physicalCoresOf(allowedProcessors());
+  } catch {
+    return undefined;
   }
 }
 

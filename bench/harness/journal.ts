@@ -45,6 +45,8 @@ export type Observation = {
   readonly held?: Readonly<Record<string, number>>;
   /** The part of this machine that neither the nodes nor the benchmark have used, and that was not idle. */
   readonly otherPrograms: number;
+  /** With `--hosts`, the same for each host; `otherPrograms` is then the highest. Absent up to version 0.12. */
+  readonly otherProgramsByHost?: Readonly<Record<string, number>>;
   /** Without this, a gateway counts among the other programs: before version 0.7, and where its time cannot be read. */
   readonly isGatewayDeducted?: boolean;
   /** Without this, a thread's time includes its waits, except on Linux: before version 0.8. */

@@ -134,17 +134,29 @@ function readCores(): Pick<NodeReading, "coresBusyMs" | "coresIdleMs"> {
  * that the benchmark's nodes and gateway have used meanwhile.
  */
 export function watchOtherPrograms(): (childrenMs: number) => number {
-  const before = readCores();
-  const cpuBefore = process.cpuUsage();
-  const startedAt = performance.now();
-  return (childrenMs) => {
-    const after = readCores();
-    const busyMs = after.coresBusyMs - before.coresBusyMs;
-    const busy = busyMs / Math.max(1, busyMs + after.coresIdleMs - before.coresIdleMs);
-    const { user, system } = process.cpuUsage(cpuBefore);
-    const ownMs = (user + system) / 1000 + childrenMs;
-    return Math.max(0, busy - ownMs / (cpus().length * (performance.now() - startedAt)));
-  };
+  const before = readProcessorUse(0);
+  return (childrenMs) => otherProgramsBetween(before, readProcessorUse(childrenMs));
+}
+
+/** The running totals of a machine's processors. `ownMs` is the part that the benchmark has used. */
+export type ProcessorUse = Pick<NodeReading, "coresBusyMs" | "coresIdleMs"> & {
+  readonly processors: number;
+  readonly ownMs: number;
+  readonly atMs: number;
+};
+
+/** This process and `childrenMs` count as the benchmark's own. */
+export function readProcessorUse(childrenMs: number): ProcessorUse {
+  const { user, system } = process.cpuUsage();
+  const ownMs = (user + system) / 1000 + childrenMs;
+  return { ...readCores(), processors: cpus().length, ownMs, atMs: performance.now() };
+}
+
+export function otherProgramsBetween(before: ProcessorUse, after: ProcessorUse): number {
+  const busyMs = after.coresBusyMs - before.coresBusyMs;
+  const busy = busyMs / Math.max(1, busyMs + after.coresIdleMs - before.coresIdleMs);
+  const own = (after.ownMs - before.ownMs) / Math.max(1, after.processors * (after.atMs - before.atMs));
+  return Math.max(0, busy - own);
 }
 
 async function countAudited(dir: string, name: string, after: number, signal: AbortSignal): Promise<Logged[]> {

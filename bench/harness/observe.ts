@@ -1,9 +1,11 @@
 /** Measures a load together with the use of each resource that could limit it. */
+
 import { availableProcessors } from "../../config/available-processors.ts";
 import { heldCounterOf, type WorkBound, workBounds } from "../../consensus/pacing/batching.ts";
 import { type Counted, countedBetween } from "../latency/stages.ts";
 import { type Figure, regionFigures } from "../regions/region-figures.ts";
 import type { Regions } from "../regions/regions.ts";
+import type { OtherProgramsByHost } from "../remote/host-usage.ts";
 import { leaderFigures } from "../sides/leader-figures.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import type { Offer } from "./generator.ts";
@@ -15,7 +17,8 @@ import { at } from "./workloads.ts";
 
 export type Observable = Generated &
   Pick<BenchCluster, "readings"> & {
-    readonly isRemote?: boolean;
+    /** With `--hosts`. Its result gives the use since the call. */
+    readonly watchHosts?: () => Promise<() => Promise<OtherProgramsByHost>>;
     readonly hasRelays?: boolean;
     /** With `--regions`. */
     readonly placed?: { readonly regions: Regions; readonly nodes: number; readonly hasOnlyQueries: boolean };
@@ -44,6 +47,7 @@ export type Observed = FloodFigures & {
 /** Like `measureFlood`, and adds an observation of this name to the journal. */
 export async function observe(cluster: Observable, offer: Offer, name: string, journal: Journal): Promise<Observed> {
   const before = await cluster.readings();
+  const hostsSince = await cluster.watchHosts?.();
   const startedAt = performance.now();
   const helpersBeforeMs = helperThreadsMs();
   const otherProgramsSince = watchOtherPrograms();
@@ -56,7 +60,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const isThreaded = cluster.generators.length > 1;
   const relays = cluster.hasRelays ? Math.max(0, helpers - (isThreaded ? (figures.busySum ?? 0) : 0)) : 0;
   const clients = helpers + (isThreaded ? 0 : figures.busy);
-  const after = await cluster.readings();
+  const [after, byHost] = await Promise.all([cluster.readings(), hostsSince?.()]);
   const spans = after.map((reading, node) => spanBetween(at(before, node), reading));
   const threads = spans.flatMap((span) => span.threads).sort((a, b) => b.ms - a.ms);
   const sequential = threads.filter((thread) => !thread.name.startsWith("verif"));
@@ -65,7 +69,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const { cores, isShared } = cluster.mask ?? { cores: availableProcessors(), isShared: true };
   const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? clients : relays);
   const usage: Usage = {
-    cores: Math.max(cluster.isRemote ? 0 : ownCores / cores, ...spans.map((span) => span.machineBusy)),
+    cores: Math.max(byHost === undefined ? ownCores / cores : 0, ...spans.map((span) => span.machineBusy)),
     generator: figures.busy,
     thread: at(threads, 0).ms / ms,
     disk: longestSyncMs(spans) / ms,
@@ -79,7 +83,8 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   journal.observations.push({
     name,
     usage,
-    otherPrograms: cluster.isRemote ? 0 : otherPrograms,
+    otherPrograms: byHost === undefined ? otherPrograms : Math.max(...Object.values(byHost)),
+    ...(byHost && { otherProgramsByHost: byHost }),
     ...(gatewayUs > 0 && { isGatewayDeducted: true }),
     omitsWaits: true,
     held: Object.fromEntries(workBounds.map((bound) => [bound, (heldMs(after, bound) - heldMs(before, bound)) / ms])),

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import { plural } from "../../wire/plural.ts";
+import { allowedPhysicalCores } from "./cpu-mask.ts";
 import { ownRoot, packageRoot } from "./installation.ts";
 import type { Storage } from "./storage.ts";
 
@@ -15,6 +17,8 @@ export type Hardware = Partial<Storage> & {
   readonly cpu: string;
   /** Processors that this process may use. */
   readonly cores: number;
+  /** Set if `cores` counts several hardware threads of a core. Absent up to version 0.12, and except on Linux. */
+  readonly physicalCores?: number;
   readonly memoryGiB: number;
   /** The kernel's policy for clock rates; `unknown` in most virtual machines. */
   readonly governor: string;
@@ -47,7 +51,7 @@ export type Revision = Pick<Setup, "commit" | "dirty">;
 export function readHardware(): Hardware {
   return {
     cpu: processor(),
-    cores: availableProcessors(),
+    ...readCoreCounts(),
     memoryGiB: Math.round(totalmem() / 2 ** 30),
     governor: governor(),
     system: `${type()} ${release()}`,
@@ -56,29 +60,44 @@ export function readHardware(): Hardware {
   };
 }
 
+type CoreCounts = Pick<Hardware, "cores" | "physicalCores">;
+
+function readCoreCounts(): CoreCounts {
+  const cores = availableProcessors();
+  const physicalCores = allowedPhysicalCores() ?? cores;
+  return { cores, ...(physicalCores < cores && { physicalCores }) };
+}
+
+/** Such as `2 cores`, or `64 cores (128 hardware threads)`. */
+export function coresText({ cores, physicalCores }: CoreCounts): string {
+  const text = plural(physicalCores ?? cores, "core");
+  return physicalCores === undefined ? text : `${text} (${cores} hardware threads)`;
+}
+
 /** Reads the setup of this machine and checkout, now. */
 export function readSetup(engine: EngineName, seed: number): Setup {
-  const cores = availableProcessors();
+  const hardware = readHardware();
   return {
-    ...readHardware(),
+    ...hardware,
     juno: junoVersion(),
     ...revisionOf(ownRoot),
     engine,
     seed,
     startedAt: new Date().toISOString(),
-    placed: placement(cores),
+    placed: placement(hardware.cores, hardware.physicalCores),
     packages: packages(),
   };
 }
 
 /** Which cores nodes and client share. */
-export function placement(cores: number): string {
-  return `all nodes and the client share ${cores === 1 ? "one core" : `${cores} cores`}`;
+export function placement(cores: number, physicalCores?: number): string {
+  return `all nodes and the client share ${cores === 1 ? "one core" : coresText({ cores, ...(physicalCores && { physicalCores }) })}`;
 }
 
 /** The same with `--processes`. */
 export function sharedPlacement(processes: number | "auto"): string {
-  return `${placement(availableProcessors())}, with --processes ${processes}`;
+  const { cores, physicalCores } = readCoreCounts();
+  return `${placement(cores, physicalCores)}, with --processes ${processes}`;
 }
 
 /** Run files before version 0.7 have other words for the same placement. */
@@ -87,8 +106,9 @@ export function placementOf({ placed, cores }: Setup): string {
 }
 
 /** The setup in one line. */
-export function setupLine({ cpu, cores, node, engine, commit, dirty, juno }: Setup): string {
-  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}${commitText({ commit, dirty })}`;
+export function setupLine(setup: Setup): string {
+  const { cpu, node, engine, commit, dirty, juno } = setup;
+  return `${cpu}, ${coresText(setup)}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}${commitText({ commit, dirty })}`;
 }
 
 export function commitText({ commit, dirty }: Revision): string {

@@ -163,7 +163,7 @@ export function sweepSettings(flags: SweepFlags, [first]: readonly Variant[]): S
 }
 
 /** It has a `driver` if its clients run on this thread. */
-export type SweptCluster = BenchCluster & Generated & { readonly driver?: Driver };
+export type SweptCluster = BenchCluster & Generated & Pick<Observable, "watchHosts"> & { readonly driver?: Driver };
 
 export type Use = Pick<SweepFlags, "threads" | "audit"> & {
   readonly workload: Workload;
@@ -242,7 +242,6 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   const { regions, name } = use.workload;
   const place = {
     ...(regions && { placed: { regions, nodes, hasOnlyQueries: name === "balances" } }),
-    isRemote: session.hosts !== undefined,
     hasRelays: Boolean(regions ?? variant.delay),
     mbit: use.network?.mbit,
     p99MsMax: p99MsMaxOf(variant, session),

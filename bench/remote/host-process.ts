@@ -9,11 +9,13 @@ import { type Machine, machineAt } from "../harness/machine.ts";
 import { type Hardware, readHardware } from "../harness/setup.ts";
 import { readStorage } from "../harness/storage.ts";
 import { payloadFile, type Workload } from "../harness/workloads.ts";
+import { type HostUse, readHostUse } from "./host-usage.ts";
 import { endpointOf } from "./ssh-link.ts";
 
 export type HostCalls = Machine &
   GeneratorCalls & {
     readonly hardware: () => Hardware;
+    readonly use: () => Promise<HostUse>;
     /** Closes the clients, and removes the files of the last cluster. */
     readonly clear: () => Promise<void>;
   };
@@ -34,10 +36,16 @@ export function serve(root: string, post: (message: unknown) => void): (call: un
     }),
   });
   const generator = generatorCalls({ dir, localOf: here });
+  const machine = machineAt(dir, signal, children);
   const calls: HostCalls = {
-    ...machineAt(dir, signal, children),
+    ...machine,
     ...generator,
     hardware: () => ({ ...readHardware(), ...readStorage(root) }),
+    use: async () => {
+      const running = [...children].filter(([, child]) => (child.exitCode ?? child.signalCode) === null);
+      const times = await Promise.all(running.map(([name]) => machine.cpuMs(name)));
+      return readHostUse(times.reduce((sum, ms) => sum + ms, 0));
+    },
     clear: async () => {
       await generator.disconnect();
       rmSync(dir, { recursive: true, force: true });

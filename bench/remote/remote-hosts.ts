@@ -1,4 +1,5 @@
 /** Puts a benchmark's nodes and load generators on the machines of `--hosts`. */
+
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
@@ -10,6 +11,7 @@ import type { Setup } from "../harness/setup.ts";
 import type { SweptCluster } from "../harness/sweep.ts";
 import { at, type Workload } from "../harness/workloads.ts";
 import { type Copy, copiesOf } from "./copied-files.ts";
+import { watchHosts } from "./host-usage.ts";
 import { readHostsFile } from "./hosts-file.ts";
 import { type Link, openLink } from "./ssh-link.ts";
 
@@ -22,15 +24,17 @@ export type RemoteHosts = AsyncDisposable & {
   readonly start: (options: BenchClusterOptions, workload: Workload) => Promise<SweptCluster>;
 };
 
+type NamedLink = Link & { readonly ssh: string };
+
 type Linked = {
-  readonly nodes: readonly (Link & { readonly address: string })[];
-  readonly generators: readonly Link[];
+  readonly nodes: readonly (NamedLink & { readonly address: string })[];
+  readonly generators: readonly NamedLink[];
 };
 
 /** Checks all hosts before it copies Juno to any. */
 export async function openHosts(file: string, session: Session): Promise<RemoteHosts> {
   const { node, generator, sshConfig, basePort } = readHostsFile(file);
-  const all: (Link & { readonly ssh: string; readonly role: string })[] = [];
+  const all: (NamedLink & { readonly role: string })[] = [];
   const close = async (): Promise<void> => void (await Promise.all(all.map((link) => link[Symbol.asyncDispose]())));
   try {
     // One login at a time: sshd drops connections when more than ten are logging in, as on a jump host.
@@ -84,7 +88,8 @@ async function startOn(
   const calls = generators.map(({ call }) => call);
   const started = await startGenerators(calls, cluster, workload, session);
   cleaning.move();
-  return { ...cluster, generators: started };
+  const used = [...nodes, ...generators].map(({ ssh, call }) => ({ ssh, read: () => call((host) => host.use()) }));
+  return { ...cluster, generators: started, watchHosts: () => watchHosts(used) };
 }
 
 function machineOver({ call }: Link): Machine {

@@ -1,6 +1,6 @@
 /** The pictures that benchmarks draw, as Vega-Lite specifications that contain their data. */
 import type { TopLevelSpec } from "vega-lite";
-import { commitText, placementOf, type Setup } from "../harness/setup.ts";
+import { commitText, coresText, placementOf, type Setup } from "../harness/setup.ts";
 import type { Row, Summary } from "./series.ts";
 
 /** `name` is the file's name without its extension. */
@@ -96,7 +96,7 @@ type Heading = {
   readonly note?: string;
 };
 
-type Caption = Heading & { readonly machine: string; readonly refusals?: string };
+type Caption = Heading & { readonly machine: string; readonly refusals?: string; readonly conditions?: string };
 
 /** Panels side by side, or in rows of `columns`. */
 export function picture(
@@ -139,7 +139,7 @@ export function picture(
 export const whiskersText = "Whiskers span all runs.";
 
 export function machineLine(setup: Setup, isPlaced = true): string {
-  const place = isPlaced ? placementOf(setup) : `a machine with ${setup.cores} ${setup.cores === 1 ? "core" : "cores"}`;
+  const place = isPlaced ? placementOf(setup) : `a machine with ${coresText(setup)}`;
   return sentence(
     `${place}: ${setup.cpu}, ${setup.commit === "unknown" ? `Juno ${setup.juno}, ` : ""}${commitText(setup)}`,
   );
@@ -158,32 +158,41 @@ export function headingOf({ spec }: Pick<Picture, "spec">): Caption {
   return Object(spec.usermeta);
 }
 
-/** Adds the run's limit, warnings and refusals to the caption. */
+/** Adds the run's limit, warnings, refusals and conditions to the caption. */
 export function annotated(
   { name, spec }: Picture,
   limit: string,
   warnings: readonly string[],
   isIncomplete: boolean,
   refusals = "",
+  conditions = "",
 ): Picture {
   const own = headingOf({ spec });
   const question = isIncomplete ? `${own.question} (incomplete)` : own.question;
-  const title = captionTitle({ limit, refusals, ...own, question, warnings: [...warnings, ...(own.warnings ?? [])] });
+  const title = captionTitle({
+    limit,
+    refusals,
+    conditions,
+    ...own,
+    question,
+    warnings: [...warnings, ...(own.warnings ?? [])],
+  });
   return { name, spec: { ...spec, title } };
 }
 
-/** A line each for load, machine, limit and refusals, and one for all warnings. */
+/** A line each for load, machine, limit with conditions, and refusals, and one for all warnings. */
 function captionTitle({
   question,
   load,
   machine,
+  conditions = "",
   limit = "",
   refusals = "",
   warnings = [],
   note = "",
 }: Caption): NonNullable<TopLevelSpec["title"]> {
   const warning = warnings.length === 0 ? "" : `Warning: ${warnings.join(" ")}`;
-  return titleOf(question, [sentence(load), machine, limit, refusals, warning, note]);
+  return titleOf(question, [sentence(load), machine, `${limit} ${conditions}`.trim(), refusals, warning, note]);
 }
 
 /** Wraps long lines, and leaves out empty ones. */

@@ -1,4 +1,5 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
+import { longFloodText } from "../harness/flood-length.ts";
 import type { ClusterRecord, Observation, Usage } from "../harness/journal.ts";
 import { inMemoryMark } from "../harness/storage.ts";
 import { at } from "../harness/workloads.ts";
@@ -75,8 +76,18 @@ export function findingsOf(file: RunFile): string[] {
         .filter((advice) => advice !== undefined),
     ),
     ...(facts.length > 0 ? [`Conditions: ${facts.map(([name, text]) => `${name} ${text}`).join("; ")}.`] : []),
+    ...[longFloodText(file)].filter((text) => text !== undefined),
     ...warningsOf(file).map(({ long }) => long),
   ];
+}
+
+/** For a caption: the nodes' layouts unless `load` names them, and the length of a long flood. */
+export function conditionsLine(file: RunFile, load: string): string {
+  const layouts = new Set(file.conditions?.clusters.flatMap((cluster) => cluster.layouts));
+  layouts.delete("unknown");
+  const isNamed = layouts.size === 0 || load.includes("layout");
+  const names = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts);
+  return [isNamed ? "" : `Layout of threads: ${names}.`, longFloodText(file)].filter(Boolean).join(" ");
 }
 
 /** A fact is undefined if the run file does not have it, as before version 0.6. */
@@ -166,7 +177,7 @@ export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] 
   ];
   const others = Math.max(...counted.map(({ otherPrograms = 0 }) => otherPrograms));
   if (others > otherProgramsMax) {
-    const short = `Other programs used up to ${Math.round(100 * others)} % of the machine.`;
+    const short = `Other programs used up to ${Math.round(100 * others)} % of ${disturbedPlace(counted)}.`;
     warnings.push({ short, long: short });
   }
   const sweepsLayouts = /threads\.layout=\w+,\w+(,|$)/.test(String(settings.set));
@@ -184,6 +195,16 @@ export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] 
     });
   }
   return warnings;
+}
+
+/** Names each host on which other programs have used too much. */
+function disturbedPlace(counted: readonly Pick<Observation, "name" | "otherProgramsByHost">[]): string {
+  const hosts = counted
+    .flatMap(({ otherProgramsByHost = {} }) => Object.entries(otherProgramsByHost))
+    .filter(([, share]) => share > otherProgramsMax)
+    .map(([host]) => host);
+  if (hosts.length === 0) return "the machine";
+  return `${new Set(hosts).size === 1 ? "the host" : "the hosts"} ${listed(hosts)}`;
 }
 
 /** The names of each limit: `short` for a table's cell, and `long` for a sentence. */

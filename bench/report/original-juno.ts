@@ -1,15 +1,18 @@
-/** The throughput that the original Juno published in 2016: the first table of https://github.com/kadena-io/juno#readme. */
+/**
+ * The throughput that the original Juno published in 2016, at https://github.com/kadena-io/juno#readme. That README prints its table
+ * twice, with opposite labels. These are the labels of its chart, and of the table's first version (commit 26e4a06).
+ */
 import type { Summary } from "./series.ts";
 
 const table = [
-  { nodes: 4, client: 7729, leader: 5398 },
-  { nodes: 8, client: 3698, leader: 2823 },
-  { nodes: 12, client: 2147, leader: 3100 },
-  { nodes: 16, client: 1646, leader: 2442 },
-  { nodes: 20, client: 1179, leader: 2444 },
+  { nodes: 4, client: 5398, leader: 7729 },
+  { nodes: 8, client: 2823, leader: 3698 },
+  { nodes: 12, client: 3100, leader: 2147 },
+  { nodes: 16, client: 2442, leader: 1646 },
+  { nodes: 20, client: 2444, leader: 1179 },
 ];
 
-export const originalSetup = "2016, MacBook Pro, no disk";
+export const originalSetup = "2016, four cores, no disk, timed at its leader";
 
 export const originalThroughput: readonly Summary[] = (["client", "leader"] as const).flatMap((batcher) =>
   table.map(({ nodes, [batcher]: rate }) => ({

@@ -64,7 +64,7 @@ export function renderJson({ rows, samples, summary, ...head }: RunFile): string
   return `${JSON.stringify(head, null, 2).slice(0, -2)},\n${lists.join(",\n")}\n}\n`;
 }
 
-type Fact = Exclude<keyof Setup, "hosts" | "storage" | "syncMs">;
+type Fact = Exclude<keyof Setup, "hosts" | "physicalCores" | "storage" | "syncMs">;
 
 const columns = ["series", "xName", "x", "run", "metric", "unit", "value"] as const;
 const setupColumns: readonly Fact[] = [

@@ -7,9 +7,9 @@ import { installCommand, isInstalled } from "../harness/installation.ts";
 import type { Journal } from "../harness/journal.ts";
 import { regionPictures } from "../regions/region-report.ts";
 import { comparisonPictures } from "../sides/comparison-report.ts";
-import { annotated, type Picture } from "./charts.ts";
+import { annotated, headingOf, type Picture } from "./charts.ts";
 import { writeFiguresPage } from "./figures-page.ts";
-import { limitLine, warningsOf } from "./findings.ts";
+import { conditionsLine, limitLine, warningsOf } from "./findings.ts";
 import { refusalLine, refusalPictures } from "./refusal-report.ts";
 import { type RunFile, writeRunFile } from "./run-file.ts";
 import { publishedFolder, publishedPictures } from "./write-pages.ts";
@@ -82,7 +82,8 @@ function shownBy({ shows }: Picture, file: RunFile): RunFile {
 export function captioned(picture: Picture, file: RunFile): Picture {
   const shown = shownBy(picture, file);
   const limit = limitLine(shown, picture.labelOf);
-  return annotated(picture, limit, captionWarningsOf(shown), file.errors.length > 0, refusalLine(file));
+  const conditions = conditionsLine(shown, headingOf(picture).load);
+  return annotated(picture, limit, captionWarningsOf(shown), file.errors.length > 0, refusalLine(file), conditions);
 }
 
 /** Draws a run's pictures with its caption; returns their paths. */

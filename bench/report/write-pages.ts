@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
 import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
-import { commitText, type Setup } from "../harness/setup.ts";
+import { commitText, coresText, type Setup } from "../harness/setup.ts";
 import { at, runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
@@ -192,8 +192,9 @@ function conditionSentences(file: RunFile): string[] {
   ];
 }
 
-function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
-  return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, ${commitText({ commit, dirty })}.`;
+function origin(setup: Setup): string {
+  const { startedAt, cpu, commit, dirty } = setup;
+  return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${coresText(setup)}, ${commitText({ commit, dirty })}.`;
 }
 
 function notesOn({ benchmark, settings, errors }: RunFile): string[] {

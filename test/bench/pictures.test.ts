@@ -55,8 +55,11 @@ test("the original Juno is drawn only next to its own load", (t) => {
         sampleRun("throughput", { rows, settings: { workload: "demo", keys: 1, ...changes } }),
       ),
     );
-  t.regex(specOf({}), /Dashed: the original Juno \(2016, MacBook Pro, no disk\).*"client batching","x":8,"y":3698/);
-  t.regex(specOf({}), /"leader batching","x":8,"y":900.*"leader batching","x":8,"y":2823/, "a colour for each kind");
+  t.regex(
+    specOf({}),
+    /Dashed: the original Juno \(2016, four cores, no disk, timed at its leader\).*"client batching","x":8,"y":2823/,
+  );
+  t.regex(specOf({}), /"leader batching","x":8,"y":900.*"leader batching","x":8,"y":3698/, "a colour for each kind");
   for (const changes of [{ workload: "money" }, { keys: 256 }, { delay: 20 }]) t.notRegex(specOf(changes), /original/);
 });
 

@@ -72,7 +72,10 @@ withSsh(`two generators flood an application on two hosts, and the log has what 
   const { code, stdout, stderr } = await run(`flood --quick --json --audit --commands 51 --keys 3 ${load}`);
   t.is(code, 0, stderr);
   t.is(stderr.match(/exactly the 153 commands/g)?.length, 2);
-  const { setup, rows }: RunFile = JSON.parse(stdout);
+  const { setup, rows, conditions }: RunFile = JSON.parse(stdout);
+  // Both hosts are this machine, so they share one figure.
+  for (const { otherPrograms, otherProgramsByHost } of conditions.observations)
+    t.deepEqual(otherProgramsByHost, { [`${setup.hosts[0].ssh} and ${setup.hosts[1].ssh}`]: otherPrograms });
   t.deepEqual(
     setup.hosts?.map(({ role, node }) => [role, node]),
     ["node0", "node1", "generator0", "generator1"].map((role) => [role, process.version]),

@@ -137,6 +137,8 @@ test.serial("flood", async (t) => {
     set: ["consensus.batchCommandsMax=5"],
   });
   t.true(oneOf(rows, "batch size, mean") <= 5);
+  t.is(oneOf(rows, "commands in the flood"), 500);
+  isNear(t, 500 / oneOf(rows, "length of the flood"), oneOf(rows, "throughput"));
   t.true(oneOf(rows, "throughput") > 0 && oneOf(rows, "latency p50") <= oneOf(rows, "latency p99"));
   const memory = rowsOf(samples, "memory", "largest node");
   t.is(oneOf(rows, "greatest memory of a node"), Math.max(...memory.map(({ value }) => value)));

@@ -49,6 +49,13 @@ test.serial("throughput by cluster size", async (t) => {
   t.is((await seriesOf(t, block, small, "grown", "throughput")).length, 2);
 });
 
+test.serial("latency against throughput, by cluster size", async (t) => {
+  const block = section("Cluster size").join("").replace("4,8,16", "1,4");
+  const flags = "--quick --rates 20 --seconds 1 --warm-up 0 --runs 1";
+  const series = await seriesOf(t, block, flags, "curves", "latency");
+  t.deepEqual(new Set(series.map((name) => /nodes=\d/.exec(name)?.[0])), new Set(["nodes=1", "nodes=4"]));
+});
+
 test.serial("SmallBank by cluster size", async (t) => {
   const block = section("SmallBank")
     .join("")
