@@ -29,11 +29,13 @@ function overlapPorts(dir: string, node: number): void {
 
 test.serial("the wait ends with the reason if the quorum needs a process that keeps crashing", async (t) => {
   const { dir, juno } = await newCluster(t, 4);
-  overlapPorts(dir, 3);
+  for (const node of [2, 3]) overlapPorts(dir, node);
   const { code, stderr } = await juno("up", "--detach", "--no-gateway", "--processes", "2");
   t.is(code, 1, stderr);
   t.regex(stderr, /too few nodes can start for a quorum/);
-  t.is(stderr.match(/node3: cannot listen on .* the port is taken/g)?.length, 1, stderr);
+  const reasons = stderr.match(/node[23]: cannot listen on .* the port is taken/g) ?? [];
+  t.true(reasons.length > 0, stderr);
+  t.deepEqual(reasons, [...new Set(reasons)]);
   t.regex(stderr, /no longer waits for node2, node3\n.*To stop it: .* down/s);
 });
 

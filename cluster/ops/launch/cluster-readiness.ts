@@ -28,14 +28,21 @@ const lateNodesMs = 5_000;
 const probeMs = 2_000;
 
 /**
- * True once there is a leader, and the probes of the gateway and of all validators pass. A node that is down or behind delays that only
+ * True once a leader reaches a quorum, and the probes of the gateway and of all validators pass. A node that is down or behind delays that only
  * by `lateNodesMs`, and a member that is given up not at all. `statuses` has an item for each node, which is undefined if it did not answer.
  */
 export async function isClusterReady(wait: ReadinessWait, statuses: Statuses): Promise<boolean> {
-  if (!statuses.some((status) => status?.role === "leader") || !(await isGatewayReady(wait))) return false;
+  if (!statuses.some(leadsQuorum) || !(await isGatewayReady(wait))) return false;
   wait.usableAt ??= performance.now();
   const isAwaited = statuses.some((status, at) => isLate(status) && !isLost(wait, statuses, at));
   return !isAwaited || performance.now() - wait.usableAt > lateNodesMs * wait.scale;
+}
+
+/** A node that keeps crashing may live just long enough to elect a leader. */
+function leadsQuorum(status: NodeStatus | undefined): boolean {
+  if (status?.role !== "leader") return false;
+  const { connected, quorum } = connectedValidators(status);
+  return connected >= quorum;
 }
 
 /** A node that was given up counts again once it has started after all. */

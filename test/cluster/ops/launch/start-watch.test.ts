@@ -72,3 +72,12 @@ test("a cluster with a leader waits for a late node, but not for one that was gi
   t.false(await isClusterReady(waitWithout(4, []), statuses));
   t.true(await isClusterReady(waitWithout(4, [3]), statuses));
 });
+
+test("a leader whose voters have crashed does not make a cluster ready", async (t) => {
+  const [a, b] = statusesWith(4, [
+    [1, 2],
+    [1, 3],
+  ]);
+  const statuses = [a, { ...b, role: "leader" } as const, undefined, undefined];
+  t.false(await isClusterReady({ ...waitWithout(4, [2, 3]), usableAt: Number.NEGATIVE_INFINITY }, statuses));
+});
