@@ -2,7 +2,7 @@
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { stepsMax } from "../deals/limits.ts";
-import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./check/judge.ts";
+import { boundsWith, judge, type Ratio, renderVerdicts } from "./check/judge.ts";
 import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
 import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
@@ -69,14 +69,6 @@ async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
     session.say(`${name} took ${Math.round((performance.now() - startedAt) / 1000)} s`);
   }
   return { settings: sizes, rows, samples: [], errors, notes: [] };
-}
-
-/** A user's file may be older than some ratios, which then keep their usual bounds. */
-function boundsWith(file: string | undefined): ReturnType<typeof readBounds> {
-  const usual = readBounds(boundsFile);
-  if (file === undefined || !usual.ok) return usual;
-  const own = readBounds(file);
-  return own.ok ? { ok: true, value: { ...usual.value, ...own.value } } : own;
 }
 
 function reasonToSkip(name: RatioGroupName, { only, quick: isQuick }: CheckFlags): string | undefined {

@@ -41,6 +41,14 @@ export function readBounds(file: string | URL): Checked<Bounds> {
   }
 }
 
+/** A user's file may be older than some ratios, which then keep their usual bounds. */
+export function boundsWith(file: string | undefined): Checked<Bounds> {
+  const usual = readBounds(boundsFile);
+  if (file === undefined || !usual.ok) return usual;
+  const own = readBounds(file);
+  return own.ok ? { ok: true, value: { ...usual.value, ...own.value } } : own;
+}
+
 /**
  * A ratio fails if at least two thirds of its runs are out of bounds: a regression shows in nearly all runs, a burst of other load only in
  * some. Throws for a ratio without a bound, which could never fail.

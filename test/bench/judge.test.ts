@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/check/judge.ts";
+import { boundsFile, boundsWith, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/check/judge.ts";
 import { ratioGroups } from "../../bench/check/ratios/groups.ts";
 import { rowsOf } from "../../bench/cores/figures.ts";
 import { coreCounts } from "../../bench/harness/cpu-mask.ts";
@@ -56,6 +56,15 @@ test("the stored bounds are those of the ratios that are measured", (t) => {
   const stored = readBounds(boundsFile);
   const names = Object.values(ratioGroups).flatMap((group) => group.names);
   t.deepEqual(stored.ok && Object.keys(stored.value).sort(), names.sort());
+});
+
+test("a user's bounds replace the stored ones, and need not name every ratio", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bounds-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const own = { "batched / one at a time": { min: 1, why: "a fast disk" } };
+  writeFileSync(join(folder, "own.json"), JSON.stringify(own));
+  const stored = readBounds(boundsFile);
+  t.deepEqual(boundsWith(join(folder, "own.json")), stored.ok && { ok: true, value: { ...stored.value, ...own } });
 });
 
 test("lists of counts", (t) => {

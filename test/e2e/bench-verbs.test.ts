@@ -87,8 +87,11 @@ test.serial("throughput", async (t) => {
     t.true(oneOf(rows, "throughput", series) > 0 && oneOf(rows, "CPU per command and node", series) > 0);
     t.true(oneOf(rows, "latency p50 in the flood", series) <= oneOf(rows, "latency p99 in the flood", series));
     t.true(oneOf(rows, "leader's bytes per command", series) > 2 * 64, "two followers get each signature");
+    const commands = oneOf(rows, "commands in the flood", series);
+    t.true(commands >= 50);
+    isNear(t, commands / oneOf(rows, "length of the flood", series), oneOf(rows, "throughput", series));
   }
-  t.is(rows.length, 14);
+  t.is(rows.length, 18);
 });
 
 const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
