@@ -61,13 +61,13 @@ import { restMs } from "./core/numbering.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
 import { stuckMs } from "./core/spare-nodes.ts";
 import { answeringNodes, type Config, type Limits, newestOf } from "./core/state.ts";
-import { currentConfiguration } from "./current-configuration.ts";
 import type { AgreedResult, OnSigned } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
 import { type Answer, ask, type QueryOptions } from "./queries.ts";
 import { completeReceipt } from "./receipts/complete-receipt.ts";
 import {
   closeSession,
+  currentConfiguration,
   type JobHandlers,
   openSession,
   runJob,
@@ -177,8 +177,10 @@ export type JunoClient = Warned & {
   ): Promise<Checked<ProvingReceipt>>;
   /** The members of the newest configuration that this client has verified. */
   members(): readonly ListedMember[];
-  /** That configuration, once the validators have shown the changes that happened before this client was connected. */
+  /** That configuration, once it has each change that was answered a second ago. Waits while the validators do not answer. */
   currentConfiguration(): Promise<Configuration>;
+  /** The highest log index of a result or an answer that this client has accepted. */
+  seenIndex(): number;
   status(): ClientStatus;
   /** Closes the connections; commands under way reject with `StillPending`. */
   close(): Promise<void>;
@@ -353,6 +355,7 @@ export async function connectWith(
     },
     members: () => namedMembersOf(newestOf(session.core).configuration),
     currentConfiguration: () => currentConfiguration(session),
+    seenIndex: () => session.core.queries?.seenIndex ?? 0,
     status: () => statusOf(session),
     close,
     [Symbol.asyncDispose]: close,

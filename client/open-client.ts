@@ -79,7 +79,12 @@ async function connectAs(
 
 /** All members that a client knows from its files; none if these have a mistake. */
 export function readMembers(which: WhichClient, env: Environment): readonly Member[] {
-  const { clients = [], admins = [], validators = [] } = readConfiguration(which, env) ?? {};
+  const configuration = readConfiguration(which, env);
+  return configuration === undefined ? [] : membersIn(configuration);
+}
+
+/** Clients come first, so that one of them wins if a name is used twice. */
+export function membersIn({ clients, admins, validators }: Configuration): readonly Member[] {
   return [...clients, ...admins, ...validators];
 }
 

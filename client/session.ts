@@ -16,6 +16,7 @@ import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";
 import { createJob, type Job, type SignedCommand } from "./core/command.ts";
 import type { Agreement } from "./core/matching.ts";
+import type { MembersWait } from "./core/member-check.ts";
 import { type Effect, type Event, tickMs } from "./core/protocol.ts";
 import type { Answer, Query } from "./core/queries.ts";
 import { type Config, createState, newestOf, type State } from "./core/state.ts";
@@ -92,6 +93,7 @@ export type Session = {
   readonly links: Links;
   readonly jobs: Map<Job, Running>;
   readonly queries: Map<Query, PromiseWithResolvers<Answer>>;
+  readonly membersWaits: Map<MembersWait, PromiseWithResolvers<Configuration>>;
   /** They see each frame first, while receipts are completed. */
   readonly watchers: Set<(node: NodeId, frame: Uint8Array) => void>;
   /** The event that the core handles now, and those that wait for it. */
@@ -147,6 +149,7 @@ export function openSession(config: SessionConfig): Session {
   });
   const session: Session = {
     ...{ config, core, links, jobs: new Map(), queries: new Map(), watchers: new Set(), events: [] },
+    membersWaits: new Map(),
     cancels: [],
     arrived: [],
     hasWarnedOfAsync: false,
@@ -177,6 +180,18 @@ function cancelAll(session: Session, reason: Error): void {
     dispatch(session, { kind: "forget", query });
     reject(reason);
   }
+  for (const { reject } of session.membersWaits.values()) reject(reason);
+  session.membersWaits.clear();
+}
+
+/** The configuration in which a call that begins now may look up names (core/member-check.ts). Rejects if the session is closed. */
+export function currentConfiguration(session: Session): Promise<Configuration> {
+  if (session.closeReason !== undefined) return Promise.reject(session.closeReason);
+  const wait: MembersWait = {};
+  const known = Promise.withResolvers<Configuration>();
+  session.membersWaits.set(wait, known);
+  dispatch(session, { kind: "members", wait });
+  return known.promise;
 }
 
 /** Resolves when each command has its end. Rejects with `StillPending` if the signal or `closeSession` ends the waiting. */
@@ -260,6 +275,10 @@ function carryOut(session: Session, effect: Effect): void {
       return;
     case "answered":
       session.queries.get(effect.query)?.resolve(effect.answer);
+      return;
+    case "membersKnown":
+      session.membersWaits.get(effect.wait)?.resolve(newestOf(session.core).configuration);
+      session.membersWaits.delete(effect.wait);
       return;
     case "configured":
       config.onConfigured?.(effect.proof);

@@ -148,6 +148,13 @@ export function askNode(
   poller.ask(node, from);
 }
 
+/** Asks each connected node, unless it was asked within `withinMs`. */
+export function askEach(poller: ConfigurationPoller, withinMs: number, now: number): void {
+  for (const node of poller.connected) {
+    if (now - (poller.askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= withinMs) askNode(poller, node, now);
+  }
+}
+
 /** Returns whether the frame is an answer about the configuration, valid or not. */
 export function receiveConfiguration(
   poller: ConfigurationPoller,

@@ -1,9 +1,10 @@
 /** Answers queries between commands, and at the log index that they wait for. */
+import { encodeMembersIndex, membersQuestion } from "../../wire/members-question.ts";
 import { bindOutcome, innerQuestionOf, readResultQuestion } from "../../wire/receipt-question.ts";
 import { type ClientId, type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
 import { type Post, tally } from "../mailbox.ts";
-import type { QueryLimit, State } from "./applier-state.ts";
+import type { QueryLimit, State, StateMachine } from "./applier-state.ts";
 import { addQuery, isLong, isPaused, pauseAfter, releaseLate, removeDue } from "./queries.ts";
 import { keptResult } from "./results-kept.ts";
 
@@ -95,11 +96,16 @@ function postAnswer(state: State, { query, outcome, startedAt, endedAt }: Answer
 /** In memory of its own. */
 function outcomeOf({ io, clients }: State, question: Uint8Array, client: ClientId): Uint8Array {
   const inner = innerQuestionOf(question);
-  if (inner === undefined) return io.machine.query(question, client).slice();
+  if (inner === undefined) return stateOutcomeOf(io.machine, question, client).slice();
   const asked = readResultQuestion(inner);
-  if (asked === undefined) return bindOutcome(inner, io.machine.query(inner, client));
+  if (asked === undefined) return bindOutcome(inner, stateOutcomeOf(io.machine, inner, client));
   const results = clients.get(asked.client)?.results;
   return bindOutcome(inner, (results && keptResult(results, asked.request)) ?? new Uint8Array());
+}
+
+function stateOutcomeOf(machine: StateMachine, question: Uint8Array, client: ClientId): Uint8Array {
+  const configuration = sameBytes(question, membersQuestion) ? machine.configuration?.() : undefined;
+  return configuration === undefined ? machine.query(question, client) : encodeMembersIndex(configuration.index);
 }
 
 export function addOrDropQuery(state: State, query: Query): readonly Post[] {

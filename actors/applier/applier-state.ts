@@ -54,7 +54,7 @@ export type StateMachine = {
   /** Under rules that hash outcomes into a tree: how many validators' roots must differ to stop this node. Default: no tree. */
   readonly rootQuorum?: () => number | undefined;
   /** The validators whose reports count now. Without them, no disagreement is reported. */
-  readonly configuration?: () => Pick<Configuration, "validators">;
+  readonly configuration?: () => Pick<Configuration, "validators" | "index">;
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**

@@ -4,6 +4,7 @@ import type { ConfigurationProof, NodeId, RequestId } from "../../wire/types.ts"
 import type { Job, SignedCommand } from "./command.ts";
 import type { Draft } from "./drafts.ts";
 import type { Agreement } from "./matching.ts";
+import type { MembersWait } from "./member-check.ts";
 import type { Answer, Query } from "./queries.ts";
 
 export type Event =
@@ -29,7 +30,9 @@ export type Event =
   | { readonly kind: "ask"; readonly query: Query }
   | { readonly kind: "forget"; readonly query: Query }
   /** Asks each connected node for the configuration, unless it was asked within `withinMs`. */
-  | { readonly kind: "survey"; readonly withinMs: number };
+  | { readonly kind: "survey"; readonly withinMs: number }
+  /** A call with a member's name begins. The answer is the effect `membersKnown`. */
+  | { readonly kind: "members"; readonly wait: MembersWait };
 
 export type Effect =
   /** A repeat may be left out while the connection has a long backlog. */
@@ -57,6 +60,8 @@ export type Effect =
       readonly error?: unknown;
     }
   | { readonly kind: "answered"; readonly query: Query; readonly answer: Answer }
+  /** The newest configuration has each change that was answered a second before this call began. */
+  | { readonly kind: "membersKnown"; readonly wait: MembersWait }
   /** A change of the members is proven: the host dials the nodes of this configuration. */
   | { readonly kind: "configured"; readonly inForce: InForce; readonly proof: ConfigurationProof }
   /** f+1 of its validators have confirmed this configuration: the host may store it. */

@@ -1,6 +1,6 @@
 /** The state of the client's core, and its configuration. */
 import type { ChangeChecks } from "../../wire/change-members.ts";
-import { type InForce, whyUnchangeable } from "../../wire/configuration.ts";
+import type { InForce } from "../../wire/configuration.ts";
 import { type ConfigurationPoller, createPoller } from "../../wire/configuration-poll.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { signedPrefix } from "../../wire/signed-prefix.ts";
@@ -9,6 +9,7 @@ import { createLengthWish, type LengthWish } from "./answer-length.ts";
 import type { Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import { createMatching, type Matching, type MatchingConfig } from "./matching.ts";
+import { createMemberCheck, keepMembersAnswer, type MemberCheck } from "./member-check.ts";
 import { createNumbering, restMs } from "./numbering.ts";
 import { createPending, type Pending, type PendingLimits } from "./pending.ts";
 import { createPreference, type Preference } from "./preference.ts";
@@ -68,6 +69,7 @@ export type State = {
   readonly pump: Pump;
   readonly queries: Queries | undefined;
   readonly poller: ConfigurationPoller | undefined;
+  readonly memberCheck: MemberCheck;
   /** The first bytes of frames with entries of the log, which only the host reads. */
   readonly logPrefix: Uint8Array;
   /** How often in a row the node at each address has said that it belongs to another cluster. */
@@ -91,6 +93,10 @@ export function createState(config: Config): State {
   const { inForce, trust, limits, key } = config;
   const effects: Effect[] = [];
   const emit: Emit = (effect) => void effects.push(effect);
+  const memberCheck = createMemberCheck();
+  const emitOfQueries: Emit = (effect) => {
+    if (!keepMembersAnswer(memberCheck, effect)) emit(effect);
+  };
   const send = (node: NodeId, frame: Uint8Array): void => emit({ kind: "send", node, frame, isRepeat: false });
   const validators = answeringNodes(inForce.configuration, trust);
   const members = { ...config, validators };
@@ -117,8 +123,9 @@ export function createState(config: Config): State {
     witnesses: createWitnesses(config.client ?? 0),
     length: createLengthWish(),
     pump: createPump({ pending, retry, preference, signing, emit }),
-    queries: signing && createQueries({ config: members, numbering: signing.numbering, emit }),
+    queries: signing && createQueries({ config: members, numbering: signing.numbering, emit: emitOfQueries }),
     poller: pollerOf(config, emit),
+    memberCheck,
     logPrefix: signedPrefix("logResponse", config.cluster),
     notices: new Map(),
     tickedAt: undefined,
@@ -147,20 +154,6 @@ function pollerOf({ poll, hash, inForce }: Config, emit: Emit): ConfigurationPol
 /** The newest configuration that is proven. */
 export function newestOf({ poller, config }: State): InForce {
   return poller?.newest ?? config.inForce;
-}
-
-/**
- * True if enough validators have shown their newest configuration on their present connection: n-f, or else all that are connected and
- * at least f+1. Each sends later changes unasked.
- */
-export function isConfigurationCurrent({ poller, validators, preference, grace }: State): boolean {
-  if (poller === undefined || whyUnchangeable(poller.newest.configuration) !== undefined) return true;
-  const connected = [...validators.keys()].filter((node) => preference.connected.has(node));
-  const hasShownAll = (node: NodeId): boolean =>
-    poller.answered.has(node) && (poller.reports.get(node)?.configurationIndex ?? 0) <= poller.newest.origin.index;
-  const count = connected.filter(hasShownAll).length;
-  const faulty = faultyMax(validators.size);
-  return count >= validators.size - faulty || (grace === "over" && count === connected.length && count > faulty);
 }
 
 /** The nodes whose answers count: the validators, or only the one that the client trusts. */

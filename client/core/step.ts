@@ -9,7 +9,7 @@
  */
 
 import { helloIdOf } from "../../wire/answer-tree.ts";
-import { addNode, askNext, askNode, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { addNode, askEach, askNext, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
 import { otherClusterNotice } from "../../wire/other-cluster.ts";
 import { helloIdOfLength } from "../../wire/short-answers.ts";
 import { beginsWith } from "../../wire/signed-prefix.ts";
@@ -17,6 +17,7 @@ import { type NodeId, sameBytes } from "../../wire/types.ts";
 import { addJob, updateWish } from "./answer-length.ts";
 import { addSeals } from "./drafts.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
+import { addMembersWait, continueMemberCheck } from "./member-check.ts";
 import { addNumberSource, countAnswer, endNumberingGrace, finishNumbering } from "./numbering.ts";
 import { countNotice } from "./other-cluster.ts";
 import {
@@ -56,6 +57,7 @@ export function step(state: State, event: Event, now: number): Effect[] {
   const { pump, queries } = state;
   const numbering = pump.signing?.numbering;
   handle(state, event, now);
+  continueMemberCheck(state, now);
   if (numbering !== undefined && finishNumbering(numbering, now)) resumePump(pump, now);
   if (queries !== undefined) fillWindow(queries, now);
   return state.effects.splice(0);
@@ -112,7 +114,10 @@ function handle(state: State, event: Event, now: number): void {
       if (queries !== undefined) forgetQuery(queries, event.query);
       return;
     case "survey":
-      survey(state, event.withinMs, now);
+      if (state.poller !== undefined) askEach(state.poller, event.withinMs, now);
+      return;
+    case "members":
+      addMembersWait(state, event.wait, now);
       return;
     default:
       event satisfies never;
@@ -281,11 +286,4 @@ function fitsGreeting({ pending: { requests, bytes }, config }: State): boolean 
 function endCutOff(state: State): void {
   state.isCutOff = false;
   if (!fitsGreeting(state)) repeatAll(state.retry);
-}
-
-function survey({ poller }: State, withinMs: number, now: number): void {
-  if (poller === undefined) return;
-  for (const node of poller.connected) {
-    if (now - (poller.askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= withinMs) askNode(poller, node, now);
-  }
 }

@@ -44,6 +44,7 @@ export type ClientTraffic = {
   readonly noteSigned: (body: Body) => void;
   /** Sends one more command, and tells when it was answered. */
   readonly sendOne: () => Operation;
+  readonly processes: () => readonly Client[];
   /** Commands without an end. */
   readonly waiting: () => number;
   readonly tally: ClientTally;
@@ -122,6 +123,7 @@ export function createClients(around: Around): ClientTraffic {
       if (operation === undefined) throw new Error("there is no honest client");
       return operation;
     },
+    processes: () => [...clients.values()],
     waiting: () => clients.values().reduce((sum, client) => sum + client.open.size, 0),
     tally,
   };

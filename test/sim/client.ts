@@ -9,14 +9,15 @@ import { createJob, type Job, type SignedCommand } from "../../client/core/comma
 import type { Signers } from "../../client/core/drafts.ts";
 import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import type { Agreement } from "../../client/core/matching.ts";
+import type { MembersWait } from "../../client/core/member-check.ts";
 import { type Effect, type Event, tickMs } from "../../client/core/protocol.ts";
 import { type Answer, createQuery, type Query } from "../../client/core/queries.ts";
-import { createState, type Limits, type State } from "../../client/core/state.ts";
+import { createState, type Limits, newestOf, type State } from "../../client/core/state.ts";
 import { step } from "../../client/core/step.ts";
 import { helloIdOf } from "../../wire/answer-tree.ts";
 import { sealDrafts } from "../../wire/seal-drafts.ts";
 import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
-import type { ClientId, NodeId } from "../../wire/types.ts";
+import type { ClientId, Configuration, NodeId } from "../../wire/types.ts";
 import { clientName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Schedule } from "./schedule.ts";
@@ -52,6 +53,10 @@ export type Client = Parts & {
   /** Its disk: the wishes without an end, each with its last durable envelope. */
   readonly open: Map<Wish, SignedCommand | undefined>;
   readonly queries: Map<Query, (answer: Answer) => void>;
+  /** Calls that wait to look up a name. */
+  readonly membersWaits: Map<MembersWait, (configuration: Configuration) => void>;
+  /** Until this time its links are open, but frames from nodes are held back. */
+  silentUntil: number;
   isTicking: boolean;
 };
 
@@ -72,6 +77,8 @@ export function createClient(parts: Parts): Client {
     jobs: new Map(),
     open: new Map(),
     queries: new Map(),
+    membersWaits: new Map(),
+    silentUntil: 0,
     isTicking: false,
   };
 }
@@ -104,12 +111,19 @@ export function ask(client: Client, question: Uint8Array, onAnswer: (answer: Ans
   handle(client, { kind: "ask", query });
 }
 
+export function askForMembers(client: Client, onKnown: (configuration: Configuration) => void): void {
+  const wait: MembersWait = {};
+  client.membersWaits.set(wait, onKnown);
+  handle(client, { kind: "members", wait });
+}
+
 /** The process is killed and starts without connections. It sends what it has recorded again, and signs the rest. */
 export function restart(client: Client): void {
   client.core = createCore(client, client.identity);
   client.dialed = new Set(client.nodes);
   client.jobs.clear();
   client.queries.clear();
+  client.membersWaits.clear();
   for (const [wish, signed] of [...client.open]) {
     if (signed === undefined) sendWishes(client, [wish], false);
     else {
@@ -133,7 +147,9 @@ export function disconnect(client: Client, node: NodeId): void {
 }
 
 export function receive(client: Client, node: NodeId, frame: Uint8Array): void {
-  if (client.core.preference.connected.has(node)) handle(client, { kind: "frame", node, frame });
+  if (client.schedule.now() < client.silentUntil)
+    later(client, client.silentUntil - client.schedule.now() + 1, () => receive(client, node, frame));
+  else if (client.core.preference.connected.has(node)) handle(client, { kind: "frame", node, frame });
 }
 
 function handle(client: Client, event: Event): void {
@@ -145,7 +161,7 @@ function handle(client: Client, event: Event): void {
 /** An idle client gets no ticks: they would be a large part of a run's events. */
 function keepTicking(client: Client): void {
   if (client.isTicking) return;
-  if (client.open.size + client.queries.size === 0) {
+  if (client.open.size + client.queries.size + client.membersWaits.size === 0) {
     client.core.tickedAt = undefined;
     return;
   }
@@ -206,6 +222,10 @@ function carryOut(client: Client, effect: Effect, isSending: boolean): void {
     case "answered":
       client.queries.get(effect.query)?.(effect.answer);
       client.queries.delete(effect.query);
+      return;
+    case "membersKnown":
+      client.membersWaits.get(effect.wait)?.(newestOf(client.core).configuration);
+      client.membersWaits.delete(effect.wait);
       return;
     case "replaced":
     case "confirmed":

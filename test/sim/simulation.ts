@@ -38,6 +38,8 @@ export type Run = {
   readonly healMsMax?: number;
   /** Additional invariants or counters of a test. */
   readonly watch?: readonly Invariant[];
+  /** Lets a test schedule events of its own before the run begins. */
+  readonly prepare?: (stage: Stage) => void;
 };
 
 export type Failure = {
@@ -89,6 +91,7 @@ export function simulate(run: Run): Report {
 
 function play(run: Run): Report {
   const stage = createStage(run);
+  run.prepare?.(stage);
   let failure: Failure | undefined;
   try {
     runToEnd(stage);

@@ -17,7 +17,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "mutants/*",
       "sim/{beside-a-flood,hand-overs,honest-leaders,long-rounds,lost-results,markers,overload,partial-links,runner,schedules,simulator,stalled-disks,worst-leader}",
     ],
-    together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,silent-nodes}"],
+    together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,member-names,silent-nodes}"],
   },
   language: {
     alone: [
