@@ -35,6 +35,8 @@ export async function serveOffline(options: Options): Promise<AsyncDisposable & 
   }
   const refuse = (): Promise<never> =>
     Promise.reject(new Error("this needs the validators, and the gateway is offline"));
+  // The imported history is all that there is.
+  const askMembersIndex = async (): Promise<number> => 0;
   const host = "127.0.0.1";
   const server = await serve({
     address: { host, port },
@@ -42,7 +44,10 @@ export async function serveOffline(options: Options): Promise<AsyncDisposable & 
     idleMs: idleSecondsDefault * 1000,
     tls: undefined,
     identify: async () => ({ ...nobody, name: anyone, scopes: "all" }),
-    routes: [...memberRoutes(replica), ...replicaRoutes(replica, { query: refuse, completeReceipt: refuse })],
+    routes: [
+      ...memberRoutes(replica),
+      ...replicaRoutes(replica, { query: refuse, completeReceipt: refuse }, askMembersIndex),
+    ],
     onAccess: () => undefined,
     onAnswered: () => undefined,
     onFailure: (error) => warn(`a request failed: ${because(error)}`),

@@ -11,6 +11,7 @@ import type { Configuration } from "../wire/types.ts";
 import type { Commands } from "./commands/commands.ts";
 import { resultProver } from "./commands/receipts.ts";
 import type { RelayedClients } from "./commands/relayed-clients.ts";
+import { withCurrentMembers } from "./current-members.ts";
 import { dealRoutes } from "./deals/deal-routes.ts";
 import type { DealsLink } from "./deals/deals-link.ts";
 import { type Expiries, healthGauges } from "./health.ts";
@@ -100,11 +101,11 @@ export function routesOf({
         client: self.id,
         signs: gateway.unsigned,
         floods: gateway.flood,
-        commitIndex: () => knownIndexOf(replica),
+        commitIndex: () => Math.max(knownIndexOf(replica), client.seenIndex()),
         behind: () => entriesBehind(replica.progress()),
       },
     ),
-    ...memberRoutes(replica).map((route) => reportingLag(route, replica.progress)),
+    ...memberRoutes(replica).map((route) => reportingLag(withCurrentMembers(route, replica), replica.progress)),
     // Without the cluster, a deal has a warning of its own, which says where its copy ends.
     ...dealRoutes(deals, refusal).map((route) =>
       reportingLag(route, () => ({ ...replica.progress(), doubt: undefined })),

@@ -169,6 +169,7 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
     gateway: config.gateway,
     onNote,
     query: client.value.client.query,
+    askMembersIndex: async () => (await client.value.client.currentConfiguration()).index,
   });
   if (!replica.ok) return { ...replica, configuration: false };
   opened.defer(replica.value.close);

@@ -13,8 +13,9 @@ import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { Caller } from "../callers/callers.ts";
 import { flawOfRelaying, flawOfScopes } from "../callers/scopes.ts";
+import { memberDoubts, untilMembersAreCurrent } from "../current-members.ts";
 import { type Failure, noRoom, notSent, stopping, undecided } from "../http/command-answers.ts";
-import { lagMs, recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
+import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { waitForReplica } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
@@ -185,25 +186,17 @@ async function prepare(sender: Sender, request: Request): Promise<readonly Uint8
   );
 }
 
-/** Waits only after a start or an outage. A name would otherwise stand for a key that was replaced meanwhile. */
+/** A name would otherwise stand for a key that was replaced meanwhile. */
 async function untilMembersAreKnown(
   { commands: { client }, replica }: Sender,
   { signal, waitMs = 0 }: Request,
 ): Promise<Failure | undefined> {
-  let index: number | undefined;
-  const asking = client.currentConfiguration().then(
-    (configuration) => {
-      index = configuration.index;
-    },
-    () => undefined,
-  );
-  await waitFor(asking, Math.max(waitMs, signMs), signal);
-  if (index === undefined && client.status().preferred !== undefined) await waitFor(asking, slowMs, signal);
-  const wanted = index;
-  if (wanted === undefined) return notSent("no-quorum", "too few validators have said who the members are");
-  if (await waitForReplica(replica, () => replica.newest().configuration.index >= wanted, lagMs, signal))
-    return undefined;
-  return notSent("behind", "the gateway has yet to read the latest change of the members");
+  const isPatient = (waitedMs: number): boolean =>
+    waitedMs < Math.max(waitMs, signMs) + (client.status().preferred === undefined ? 0 : slowMs);
+  const doubt = await untilMembersAreCurrent(replica, isPatient, signal);
+  if (doubt === memberDoubts.unanswered)
+    return notSent("no-quorum", "too few validators have said who the members are");
+  return doubt && notSent("behind", `the gateway ${doubt}`);
 }
 
 function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {

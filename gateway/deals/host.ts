@@ -46,6 +46,8 @@ export type Ledger = {
   /** Of the clients with these ids; undefined for one that is no member any more. */
   readonly presentKeys: (clients: readonly number[]) => Promise<readonly (Uint8Array | undefined)[]>;
   readonly members: () => Promise<readonly NamedMember[]>;
+  /** Waits a while for the latest change of the members. Says why `members` may lack it, in words that continue "the gateway". */
+  readonly doubtAboutMembers: (use: "read" | "step") => Promise<string | undefined>;
   /** Sends a command as the gateway's client. Undefined if its result is unknown. */
   readonly send: (payload: Uint8Array) => Promise<{ index: number; ok: boolean; text: string } | undefined>;
   /** The validators' receipt for a deal's row; undefined if they do not answer. */

@@ -18,7 +18,12 @@ import type { Call } from "../../sdk/types.ts";
 import type { Host } from "./host.ts";
 import { contentOf, hasCardNames } from "./store.ts";
 
-type Names = { readonly names: readonly NamedMember[]; readonly warning?: string };
+type Names = {
+  readonly names: readonly NamedMember[];
+  readonly warning?: string;
+  /** Why a name of the input may stand for a replaced key. It continues "the gateway". */
+  readonly doubt?: string | undefined;
+};
 type Party = Pick<NamedMember, "name" | "principal">;
 
 /** `input` is a query or a call. There are no names if it has no `@`. */
@@ -28,21 +33,23 @@ export async function namesForInput(
   input: string | Omit<Call, "module"> | undefined,
 ): Promise<Names> {
   if (deal === undefined || input === undefined || !JSON.stringify(input).includes("@")) return { names: [] };
-  const members = await ledger.members();
-  const cards = [...folder.own(), ...folder.partners()].map(({ card }) => card);
-  const present = membersFirst(members, cards);
-  if (decodeContract(contentOf(store, deal, positions.action))?.names === "members") return { names: present };
-  const former = cardsFirst(present, cards);
-  const isFormer = hasCardNames(store, deal);
   const texts =
     typeof input === "string"
       ? [input]
       : [input.command, ...(input.expect ?? []).filter((limit) => typeof limit === "string")];
-  const warning = [...new Set([...texts.flatMap(namesUsedIn), ...namesInJson(input)])]
+  const used = new Set([...texts.flatMap(namesUsedIn), ...namesInJson(input)]);
+  const doubt = used.size > 0 ? await ledger.doubtAboutMembers(typeof input === "string" ? "read" : "step") : undefined;
+  const members = await ledger.members();
+  const cards = [...folder.own(), ...folder.partners()].map(({ card }) => card);
+  const present = membersFirst(members, cards);
+  if (decodeContract(contentOf(store, deal, positions.action))?.names === "members") return { names: present, doubt };
+  const former = cardsFirst(present, cards);
+  const isFormer = hasCardNames(store, deal);
+  const warning = [...used]
     .map((name) => twoMeanings(name, present, former, isFormer))
     .filter((text) => text !== undefined)
     .join(". ");
-  return { names: isFormer ? former : present, ...(warning && { warning }) };
+  return { names: isFormer ? former : present, doubt, ...(warning && { warning }) };
 }
 
 /** As in public calls. A card adds its name only if no member has it. */

@@ -1,9 +1,11 @@
 /** What the gateway's callers do with deals, apart from taking steps and disclosing: reading, erasing and restoring. */
+
 import { type Document, decodeDocument, sealOf } from "../../deals/items.ts";
 import { stepLifeMs } from "../../deals/limits.ts";
 import { type Decided, refusal } from "../../deals/protocol.ts";
 import { resolveNames } from "../../hopper/json/member-names.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { oldAnswerWarning } from "../../sdk/old-answers.ts";
 import type { DealErasure, DealPage, DealRestoration, DealState, DealStepPage, QueryResult } from "../../sdk/types.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
@@ -88,7 +90,7 @@ export async function queryDeal(
 ): Promise<Read<QueryResult>> {
   const view = await readCopy(host, id, atLeast);
   if (!view.ok) return view;
-  const { names, warning: ofNames } = await namesForInput(host, id, expression);
+  const { names, warning: ofNames, doubt } = await namesForInput(host, id, expression);
   const named = resolveNames(names, expression);
   if (!named.ok) return refusal("malformed", named.reason);
   const machine = machineOf(host, id);
@@ -96,7 +98,7 @@ export async function queryDeal(
   const { contracts, module } = machine.value;
   const { index } = (view.warning && host.store.deal(id)) || view.value;
   const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
-  const warning = [view.warning, ofNames].filter(Boolean).join(". ");
+  const warning = [view.warning ?? (doubt && oldAnswerWarning(doubt)), ofNames].filter(Boolean).join(". ");
   return { ...view, warning, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 

@@ -1,4 +1,5 @@
 /** Starts the thread of deals, and lends it the gateway's client and replica. */
+
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -22,6 +23,7 @@ import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { Checked } from "../../wire/types.ts";
 import { createSubmission, sendPayloads } from "../commands/commands.ts";
+import { doubtAboutMembers, requireCurrentMembers } from "../current-members.ts";
 import type { Expiries } from "../health.ts";
 import { atLeastMs } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
@@ -82,6 +84,7 @@ function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger
       return ids.map((id) => clients.find((one) => one.id === id)?.publicKey.slice());
     },
     members: async () => namedMembersOf(replica.newest().configuration),
+    doubtAboutMembers: (use) => (use === "read" ? doubtAboutMembers(replica) : requireCurrentMembers(replica)),
     send: async (payload) => {
       // The store of deals has the command, and running it twice is impossible, so it needs no row in keys.sqlite.
       const submission = createSubmission(`\ndeal ${randomUUID()}`, new Uint8Array(0), false);

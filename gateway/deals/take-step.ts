@@ -104,7 +104,10 @@ export async function takeStep(host: Host, { active, queues }: Requests, asked: 
     // Each step in the queue would wait for the same silent partner in turn.
     const isOver = end?.ok === false && (end === late || end.code === "no-partner");
     if (isOver) return refuse(host, key, asked, end);
-    const { names, warning } = await namesForInput(host, id, asked.call);
+    const { names, warning, doubt } = await namesForInput(host, id, asked.call);
+    // A repeated request must equal its first step, so its names decide nothing.
+    if (doubt !== undefined && store.stepOfKey(key) === undefined)
+      return refuse(host, key, asked, refusal("behind", `the gateway ${doubt}`), -1);
     return { ...(await takeNow(host, bound, asked, names)), ...(warning && { warning }) };
   });
   const last = previous.then(() => taken).catch(() => undefined);

@@ -23,6 +23,7 @@ import type { Encoded, EncodeJob, Host, Job, ReplicaBoot, ReplicaService, Standi
 export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onNews" | "close"> &
   Pick<Freshness, "written"> &
   Pick<Prover, "completeReceipt"> &
+  Pick<Host, "askMembersIndex"> &
   Pick<ReplicaService, "waitForEntry" | "searchLog" | "searchBeforeKey"> & {
     /** All routes that read the ledger. */
     readonly routes: readonly ServedRoute[];
@@ -31,7 +32,7 @@ export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onN
     readonly readDeals: (question: RowQuestion) => ReturnType<ReplicaService["readDeals"]>;
   };
 
-type Options = Omit<ReplicaBoot, "port"> & Pick<Host, "onNote"> & Pick<Prover, "query">;
+type Options = Omit<ReplicaBoot, "port"> & Pick<Host, "onNote" | "askMembersIndex"> & Pick<Prover, "query">;
 
 type Own = {
   readonly remote: Remote<ReplicaService>;
@@ -42,7 +43,12 @@ type Own = {
 };
 
 /** Resolves once the replica has opened its files. After that, an uncaught error of its thread ends the process. */
-export async function startReplicaThread({ onNote, query, ...boot }: Options): Promise<Checked<ReplicaLink>> {
+export async function startReplicaThread({
+  onNote,
+  query,
+  askMembersIndex,
+  ...boot
+}: Options): Promise<Checked<ReplicaLink>> {
   const { port1, port2: port } = new MessageChannel();
   const worker = new Worker(new URL(`./replica-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: "gateway/replica",
@@ -62,6 +68,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
       for (const listener of listeners) listener();
     },
     onRestart: restart.resolve,
+    askMembersIndex,
     askValidators: (question, options) => query(question, { ...options, signal: AbortSignal.timeout(atLeastMs) }),
   };
   expose(host, endpoint);
@@ -79,6 +86,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
       return () => listeners.delete(listener);
     },
     written: own.written,
+    askMembersIndex,
     routes: routes.map((head, position) => ({ ...head, handle: (call) => answer(own, position, call) })),
     describe: () => remote.describe(),
     encodeContracts: (bodies, signal) => encodeContracts(own, bodies, signal),

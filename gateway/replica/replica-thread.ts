@@ -24,6 +24,7 @@ import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
 import { nobody } from "../callers/callers.ts";
+import type { MemberSource } from "../current-members.ts";
 import type { RowQuestion, readPublicRows } from "../deals/public-rows.ts";
 import type { Failure } from "../http/command-answers.ts";
 import { type ApiPart, describeRoutes } from "../http/openapi.ts";
@@ -51,6 +52,7 @@ export type Host = {
   /** See `restart` of the replica. */
   readonly onRestart: (reason: string) => void;
   readonly askValidators: (question: string | Uint8Array, options: Omit<QueryOptions, "signal">) => Promise<Agreed>;
+  readonly askMembersIndex: MemberSource["askMembersIndex"];
 };
 
 /** Identifies a piece of work for `abort`. `written` is the host's at the time of the request (fresh-reads.ts). */
@@ -101,6 +103,7 @@ const onNote: Host["onNote"] = (level, text) => void host.onNote(level, text);
 const query: Prover["query"] = (question, { signal: _, ...options } = {}) => host.askValidators(question, options);
 const versions = createVersionWatch((question) => publishedModules({ query }, question));
 let current: Opened | undefined;
+let nextMembersIndex: Promise<number> | undefined;
 let sent = { progress: "", newest: -1 };
 
 function opened(): Opened {
@@ -127,7 +130,16 @@ function withRoutes(started: StartedReplica): Opened {
   };
   replica.onNews(sendStanding);
   const searchLog = logSearcher(replica, clusterIdOf(sha256, replica.state.genesis));
-  return { replica, routes: replicaRoutes(started, prover), searchLog };
+  return { replica, routes: replicaRoutes(started, prover, askMembersIndex), searchLog };
+}
+
+/** The requests of one turn share a message to the host, which leaves after all of them have begun. */
+function askMembersIndex(): Promise<number> {
+  nextMembersIndex ??= nextTurn().then(() => {
+    nextMembersIndex = undefined;
+    return host.askMembersIndex();
+  });
+  return nextMembersIndex;
 }
 
 function sendStanding(): void {

@@ -20,6 +20,7 @@ import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import { unlessOff } from "../contracts-off.ts";
+import { type MemberSource, withCurrentMembers } from "../current-members.ts";
 import type { Route } from "../http/route.ts";
 import { atLeastMs, lagMs } from "../limits.ts";
 import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
@@ -194,8 +195,12 @@ export function withVolumes(started: StartedReplica): StartedReplica {
 }
 
 /** All routes that read from the replica and its volumes. */
-export function replicaRoutes(started: StartedReplica, prover: Prover): readonly Route[] {
-  const replica = withVolumes(started);
+export function replicaRoutes(
+  started: StartedReplica,
+  prover: Prover,
+  askMembersIndex: MemberSource["askMembersIndex"],
+): readonly Route[] {
+  const replica = { ...withVolumes(started), askMembersIndex };
   const { machine, genesis } = replica.state;
   const { contracts } = machine;
   const entries = entryWriterOf(replica);
@@ -211,5 +216,6 @@ export function replicaRoutes(started: StartedReplica, prover: Prover): readonly
     ...stateRoutes(replica, prover, versions),
   ]
     .map((route) => unlessOff(tables.includes(route) ? route : refusingGaps(route, replica), genesis))
+    .map((route) => withCurrentMembers(route, replica))
     .map((route) => reportingLag(route, replica.progress));
 }

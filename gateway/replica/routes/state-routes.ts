@@ -6,7 +6,7 @@ import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
 import { type Prover, queryWithReceipt } from "../../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { showType } from "../../../hopper/core/type.ts";
-import { resolveNames, warningsOfNames } from "../../../hopper/json/member-names.ts";
+import { namesUsedIn, resolveNames, warningsOfNames } from "../../../hopper/json/member-names.ts";
 import { type Machine, moduleNamed } from "../../../hopper/run/machine.ts";
 import { useOf } from "../../../hopper/run/quota.ts";
 import type { List, Rat, Value } from "../../../hopper/run/value.ts";
@@ -19,6 +19,7 @@ import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../../wire/limits.ts";
 import type { ClientId } from "../../../wire/types.ts";
 import { signerScopes } from "../../callers/scopes.ts";
+import { type MemberSource, requireCurrentMembers } from "../../current-members.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, type Call, json, type Route, route } from "../../http/route.ts";
 import {
@@ -39,7 +40,7 @@ import { behind } from "../progress.ts";
 import { publishedSources } from "../published-sources.ts";
 import type { Replica } from "../replica.ts";
 
-type Source = Replica & Freshness & { readonly checker: Checker };
+type Source = Replica & Freshness & MemberSource & { readonly checker: Checker };
 
 const questionSchema = z.object({
   module: z.string().regex(/^[^\n]*$/, "expected the path of a module"),
@@ -250,8 +251,13 @@ async function queryAnswer(
   { body, query, signal, warnings }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
 ): Promise<Answer> {
   const { module, atLeast } = body;
-  const members = namedMembersOf(replica.newest().configuration);
   const isOpaque = replica.state.genesis.application !== undefined;
+  if (!isOpaque && namesUsedIn(body.expression).length > 0) {
+    const doubt = await requireCurrentMembers(replica, signal);
+    if (doubt !== undefined)
+      return problem("behind", `the gateway ${doubt}; a query with keys in place of names works`);
+  }
+  const members = namedMembersOf(replica.newest().configuration);
   const named = isOpaque ? ({ ok: true, value: body.expression } as const) : resolveNames(members, body.expression);
   if (!named.ok) return problem("malformed", `expression: ${named.reason}`);
   const expression = named.value;

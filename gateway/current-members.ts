@@ -1,0 +1,83 @@
+/**
+ * Makes sure that the gateway knows the latest change of the members before it replaces a name by a key. Its copy may be old although
+ * its connections are open, so its client asks the validators (client/core/member-check.ts).
+ *
+ * Rule  without their answer, a call or a query with a name is refused; any other read gets a warning
+ */
+import { behindMs } from "../consensus/catch-up/limits.ts";
+import { oldAnswerWarning } from "../sdk/old-answers.ts";
+import type { ServedRoute } from "./http/route.ts";
+import { addWarningToHeader } from "./http/warnings.ts";
+import { atLeastMs, lagMs } from "./limits.ts";
+import { waitForReplica } from "./replica/fresh-reads.ts";
+import type { Replica } from "./replica/replica.ts";
+import { waitFor } from "./wait-for.ts";
+
+export type MemberSource = Pick<Replica, "newest" | "progress" | "onNews"> & {
+  /** The index of the configuration, as the validators had it less than a second ago. Waits while they do not answer. */
+  readonly askMembersIndex: () => Promise<number>;
+};
+
+/** Why the gateway's members may be old. Each text continues "the gateway". */
+export const memberDoubts = {
+  unanswered: "has not heard from the validators who the members are",
+  behind: "has yet to read the latest change of the members",
+} as const;
+
+export type MemberDoubt = (typeof memberDoubts)[keyof typeof memberDoubts];
+
+const lookMs = 100;
+
+/** Waits for the validators while `isPatient`, and then up to `lagMs` for the replica. Undefined if `newest` is current then. */
+export async function untilMembersAreCurrent(
+  source: MemberSource,
+  isPatient: (waitedMs: number) => boolean,
+  signal?: AbortSignal,
+): Promise<MemberDoubt | undefined> {
+  const begunAt = performance.now();
+  let index: number | undefined;
+  let isOver = false;
+  const asking = source
+    .askMembersIndex()
+    .then((answer) => {
+      index = answer;
+    })
+    .finally(() => {
+      isOver = true;
+    });
+  do await waitFor(asking, lookMs, signal);
+  while (!isOver && signal?.aborted !== true && isPatient(performance.now() - begunAt));
+  const wanted = index;
+  if (wanted === undefined) return memberDoubts.unanswered;
+  const hasChange = (): boolean => source.newest().configuration.index >= wanted;
+  return (await waitForReplica(source, hasChange, lagMs, signal)) ? undefined : memberDoubts.behind;
+}
+
+/** For a request that is refused without them. */
+export function requireCurrentMembers(source: MemberSource, signal?: AbortSignal): Promise<MemberDoubt | undefined> {
+  return untilMembersAreCurrent(source, (waitedMs) => waitedMs < atLeastMs, signal);
+}
+
+/** For reads, which have to work without the validators: a gateway that knows that it is cut off does not wait for them. */
+export async function doubtAboutMembers(source: MemberSource, signal?: AbortSignal): Promise<string | undefined> {
+  const isPatient = (waitedMs: number): boolean => waitedMs < behindMs && source.progress().doubt === undefined;
+  return source.progress().doubt ?? (await untilMembersAreCurrent(source, isPatient, signal));
+}
+
+/** These answers are the members. Verbs and the SDK read names from them. */
+const memberPaths = ["/v1/members", "/v1/changes"];
+/** A name, alone or in JSON. */
+const nameInParameter = /(^|")@[A-Za-z\d]/;
+
+/** Makes a read that lists the members, or has a name in a parameter, wait for the latest change or else say that it may be old. */
+export function withCurrentMembers<R extends ServedRoute>(route: R, source: MemberSource): R {
+  const handle: ServedRoute["handle"] = async (call) => {
+    const usesMembers =
+      memberPaths.includes(route.path) || call.search.values().some((value) => nameInParameter.test(value));
+    if (!usesMembers) return route.handle(call);
+    const doubt = await doubtAboutMembers(source, call.signal);
+    const answer = await route.handle(call);
+    return doubt === undefined || answer.status >= 500 ? answer : addWarningToHeader(answer, oldAnswerWarning(doubt));
+  };
+  return { ...route, handle };
+}
