@@ -40,8 +40,8 @@ export function withBook(
   name: string,
   act: (job: BookJob) => Promise<void>,
 ): Promise<void> {
-  return withSession(context, flags, async (session) => {
-    if (!flags.check) await untilGatewayIsCurrent(session);
+  return withSession(context, flags, async (opened) => {
+    const session = flags.check ? opened : await untilGatewayIsCurrent(opened);
     const { keeper } = await findBook(session, name);
     await using sender = flags.check ? undefined : await openSender(session, flags);
     // The gateway may still lack the postings of an interrupted run.

@@ -32,6 +32,13 @@ export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };
 
 const retryMs = 250;
 
+/** The gateway answers, but the cluster does not. */
+class CutOff extends Stop {
+  constructor(doubt: string) {
+    super(`nothing was sent: ${visible(doubt)}`, exitCodes.pending);
+  }
+}
+
 export type Session = {
   readonly context: Context;
   readonly flags: SenderFlags;
@@ -52,17 +59,21 @@ export async function withSession(
   if (!opened.ok) return fail(context, exitCodes.usage, opened.reason);
   const gateway = patient(opened.value, flags.timeout);
   try {
-    const { members } = await gateway.json<{ members: ListedMember[] }>("/v1/members");
+    const members = await membersAt(gateway);
     const isMeant = flags.viaGateway || /(^|,)\s*@?gateway\s*(,|$)/.test(`${flags.keeper},${flags.owner}`);
     const cluster = isMeant ? await gateway.json<{ gateway: { client: number } }>("/v1/cluster") : undefined;
     const gatewayClient = members.find(({ role, id }) => role === "client" && id === cluster?.gateway.client);
     await act({ context, flags, gateway, books: booksOf(gateway), members, gatewayClient });
   } catch (error) {
     const { code, message } = stopOf(error);
-    const isLocal = error instanceof Unavailable && flags.gateway === undefined;
+    const isLocal = (error instanceof Unavailable || error instanceof CutOff) && flags.gateway === undefined;
     const advice = isLocal ? `. See: ${commandLine("status", "--dir", flags.dir)}` : "";
     fail(context, code, error instanceof GatewayError ? visible(message) : message + advice);
   }
+}
+
+async function membersAt(gateway: Gateway): Promise<readonly ListedMember[]> {
+  return (await gateway.json<{ members: ListedMember[] }>("/v1/members")).members;
 }
 
 function patient(gateway: Gateway, seconds: number): Gateway {
@@ -75,15 +86,23 @@ function patient(gateway: Gateway, seconds: number): Gateway {
   return { ...gateway, json };
 }
 
-/** Waits up to `--timeout` for all that is committed now. Commands that are computed from an old book would undo or repeat later ones. */
-export async function untilGatewayIsCurrent({ books, gateway, flags }: Session): Promise<void> {
+/**
+ * Waits up to `--timeout` for all that is committed now, and returns the session with the members of that time. Commands that are
+ * computed from an old book would undo or repeat later ones, and an old name would stand for a replaced key.
+ */
+export async function untilGatewayIsCurrent(session: Session): Promise<Session> {
+  const { books, gateway, flags } = session;
   const isForSigners = "out" in flags && flags.out !== undefined;
   for (const until = performance.now() + flags.timeout * 1000; ; await sleep(retryMs)) {
+    // First, since the gateway asks the validators for these, and so learns how far the log goes.
+    const members = await membersAt(gateway);
+    const doubtOfMembers = gateway.doubt?.();
     await books.list({ name: "", atLeast: await commitIndexAt(gateway) });
-    const doubt = gateway.doubt?.();
+    const doubt = gateway.doubt?.() ?? doubtOfMembers;
+    const gatewayClient = members.find(({ role, id }) => role === "client" && id === session.gatewayClient?.id);
     // A file for signers can be written while the cluster is down. The warning has been shown.
-    if (doubt === undefined || isForSigners) return;
-    if (flags.timeout > 0 && performance.now() > until) throw new Unavailable(`nothing was sent: ${visible(doubt)}`);
+    if (doubt === undefined || isForSigners) return { ...session, members, gatewayClient };
+    if (flags.timeout > 0 && performance.now() > until) throw new CutOff(doubt);
   }
 }
 

@@ -3,9 +3,10 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
 import { standardTextFor } from "../../client/find-source.ts";
-import { readIdentity, readMembers } from "../../client/open-client.ts";
+import { membersIn, readIdentity, readMembers } from "../../client/open-client.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { commandLine } from "../../config/juno-command.ts";
+import type { JsonValue } from "../../hopper/json/interface.ts";
 import { booksModule, gasOfPosting, postingCall, startOfDay } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import type { Book, Call, ModuleSummary } from "../../sdk/types.ts";
@@ -13,6 +14,7 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { plural } from "../../wire/plural.ts";
 import type { Context } from "../context.ts";
+import { askConfiguration } from "../contract/ask-members.ts";
 import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -58,9 +60,7 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
     if (flaw !== undefined) throw new Stop(`the book's name ${flaw}`);
     const { code, decimals } = currencyOf(flags);
     await using sender = await openSender(session, flags);
-    const keeper =
-      flags.keeper === undefined ? ownPrincipal(session) : principalOfFlag(session, "--keeper", flags.keeper);
-    if (keeper === undefined) throw new Stop("the signer is not a member; name the keeper with --keeper");
+    const keeper = keeperOf(session);
     const terms = `in ${code} with ${plural(decimals, "decimal")}, kept by ${flagOfPrincipal(session, keeper)}`;
     // By names, so that a replaced key does not lead to a second book.
     const isOwn = (one: Book): boolean => flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, keeper);
@@ -74,12 +74,13 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
         exitCodes.failed,
       );
     if (old !== undefined) return say(session, `The book "${name}" is already open, ${terms}.`);
+    const current = await untilGatewayIsCurrent(session);
     if (sender.client !== undefined) await publishModule(sender.client, flags);
     if (named.length > 0)
       this.process.stderr.write(
         "warning: another keeper has a book of this name, so readers of the new book have to name its keeper\n",
       );
-    const args = { book: { keeper, name }, code, decimals };
+    const args = { book: { keeper: keeperOf(current), name }, code, decimals };
     await sendOne(
       session,
       sender,
@@ -87,6 +88,13 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
       `Opened the book "${name}" ${terms}`,
     );
   });
+}
+
+function keeperOf(session: Session): JsonValue {
+  const { keeper: given } = session.flags;
+  const keeper = given === undefined ? ownPrincipal(session) : principalOfFlag(session, "--keeper", given);
+  if (keeper === undefined) throw new Stop("the signer is not a member; name the keeper with --keeper");
+  return keeper;
 }
 
 function currencyOf({ currency, decimals }: OpenFlags): Pick<Book, "code" | "decimals"> {
@@ -125,8 +133,8 @@ async function publishModule(client: JunoClient, flags: SenderFlags): Promise<vo
 }
 
 export function setAccount(this: Context, flags: AccountFlags, bookName: string, given: string): Promise<void> {
-  return withSession(this, flags, async (session) => {
-    if (flags.owner === undefined || flags.floor === undefined) await untilGatewayIsCurrent(session);
+  return withSession(this, flags, async (opened) => {
+    const session = await untilGatewayIsCurrent(opened);
     const book = await findBook(session, bookName);
     const name = given.normalize("NFC");
     const { balances } = await session.books.balances(book.name, { keeper: book.keeper });
@@ -307,7 +315,9 @@ export async function writeForSigning({ context, books }: Session, flags: WriteF
   const { cosigner, out } = signingFlags(flags);
   const identity = readIdentity(flags, context.process.env);
   if (!identity.ok) throw new Stop(identity.reason);
-  const members = readMembers(flags, context.process.env);
+  const asked = await askConfiguration(context, flags, true);
+  if (!asked.ok) throw new Stop(asked.reason, asked.code);
+  const members = asked.value === undefined ? readMembers(flags, context.process.env) : membersIn(asked.value);
   const others = cosigner.map((name) => {
     const member = members.find((one) => one.name === name.replace(/^@/, ""));
     if (member !== undefined) return member.publicKey;

@@ -3,6 +3,7 @@ import { untilAborted } from "../../client/in-given-order.ts";
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
 import { type ListedMember, namedMembersOf } from "../../sdk/named-members.ts";
+import type { Configuration } from "../../wire/types.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { knownMembers } from "../known-members.ts";
@@ -21,24 +22,34 @@ export async function askMembers(
   flags: ClientFlags & ForSigning,
   hasNames: boolean,
 ): Promise<Members> {
-  const fromFiles = (): Members => ({ ok: true, value: knownMembers(context, flags) });
-  const opened = hasNames ? await openClient(flags, context.process.env) : undefined;
-  // A verb that needs the client reports the mistake in its files.
-  if (!opened?.ok) return fromFiles();
-  await using client = opened.value.client;
   const isProposal = (flags.keys ?? []).length > 0;
+  const asked = hasNames ? await askConfiguration(context, flags, isProposal) : undefined;
+  if (asked?.ok === false) return asked;
+  return { ok: true, value: asked?.value === undefined ? knownMembers(context, flags) : namedMembersOf(asked.value) };
+}
+
+/** The value is undefined if the verb has to use the client's files. */
+export async function askConfiguration(
+  context: Context,
+  flags: ClientFlags,
+  isProposal: boolean,
+): Promise<{ readonly ok: true; readonly value: Configuration | undefined } | Unlisted> {
+  const opened = await openClient(flags, context.process.env);
+  // A verb that needs the client reports the mistake in its files.
+  if (!opened.ok) return { ok: true, value: undefined };
+  await using client = opened.value.client;
   try {
     const configuration = await withinTimeout(context, flags, client, (signal) => {
       const limit = isProposal ? AbortSignal.any([signal, AbortSignal.timeout(proposalMs)]) : signal;
       return untilAborted(client.currentConfiguration(), limit, (reason) => reason);
     });
-    return { ok: true, value: namedMembersOf(configuration) };
+    return { ok: true, value: configuration };
   } catch (error) {
     if (error instanceof ConflictingChanges) return { ok: false, reason: error.message, code: exitCodes.verification };
     if (!isProposal) return unanswered(client);
     context.process.stderr.write(
       "warning: the validators do not answer, so names stand for the keys that this client saw when it last connected\n",
     );
-    return fromFiles();
+    return { ok: true, value: undefined };
   }
 }
