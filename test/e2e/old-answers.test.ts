@@ -62,7 +62,7 @@ for (const fault of ["close", "drop"] as const)
     t.regex((await openLedger(url).query(question.module, question.expression)).warnings?.join() ?? "", old);
     // Its command would be computed from the old book.
     const refused = await books("account", "trade", "Cash", "--owner", "client0", "--timeout", "1");
-    t.not(refused.code, 0);
+    t.is(refused.code, 4);
     t.regex(refused.stderr, /nothing was sent: the gateway reaches 0 of 4/);
 
     proxy.cut(undefined);

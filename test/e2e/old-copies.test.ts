@@ -1,10 +1,9 @@
 /** No call is computed from a copy of a module, or of the members, that was replaced before the call began. */
-import { createPrivateKey } from "node:crypto";
-import { readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { StillPending } from "../../client/index.ts";
-import { openLedger, signerOf } from "../../sdk/index.ts";
+import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { isLogRequest, priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
 import { eventually } from "./cluster-processes.ts";
@@ -56,6 +55,16 @@ test.serial("a program that stays connected calls with the values of the newest 
   t.deepEqual(await callFile(), [supplierOf(1), "7"]);
   write("tariff", tariff(8), 2);
   t.deepEqual(await callFile(), [supplierOf(1), "8"]);
+});
+
+test.serial("an earlier text comes back into force only with a change of its code", async (t) => {
+  const { open, publish } = await startShop(t);
+  const ledger = await open(2);
+  await publish("shop", shop(2));
+  t.regex((await publish("shop", `${shop(1)}-- back to version 1\n`)).text, /^Published already.*stays in force/);
+  t.like(await ledger.call("shop", byFunctions), { value: paymentOf(2) });
+  await publish("shop", `${shop(1)}fn revision () -> Nat = 3\n`);
+  t.like(await ledger.call("shop", byFunctions), { value: paymentOf(1) });
 });
 
 test.serial("an expectation in Hopper's notation names the account of the newest version", async (t) => {
@@ -150,7 +159,7 @@ test.serial("a gateway that does not know that it lags refuses only calls that t
 });
 
 test.serial("a name stands for the key that replaced the one in the caller's files", async (t) => {
-  const { dir, open, publish, startGateway, proxy } = await startShop(t);
+  const { dir, open, publish, startGateway, proxy, signerOf } = await startShop(t);
   await publish("echo", "command echo (who : Principal) = who\n");
   const juno = (...words: string[]) => runJunoHere([...words, "--dir", dir]);
   const rotate = async () => {
@@ -168,10 +177,7 @@ test.serial("a name stands for the key that replaced the one in the caller's fil
   t.is((await (await open(2)).send(call)).value, `key:${key}`);
 
   const { url, ask } = await startGateway();
-  const pem = readFileSync(join(dir, "client2/key.pem"), "utf8");
-  const der = createPrivateKey(pem.slice(pem.indexOf("-----BEGIN"))).export({ type: "pkcs8", format: "der" });
-  const signer = signerOf(await crypto.subtle.importKey("pkcs8", der, "Ed25519", false, ["sign"]), 2);
-  const signing = openLedger(url, { signer });
+  const signing = openLedger(url, { signer: await signerOf(2) });
   t.like(await signing.send(call), { value: `key:${key}` });
   proxy.cut("close");
   key = await rotate();

@@ -1,4 +1,4 @@
-/** A proxy between client 1 and the nodes that holds back chosen requests. It makes a gateway lag on a machine of any speed. */
+/** A proxy between a client and the nodes that holds back chosen requests, or all bytes. It makes a gateway lag on a machine of any speed. */
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -20,19 +20,33 @@ export type HoldingProxy = {
   readonly held: () => readonly Body[];
   /** Closes all connections, or drops their bytes. Undefined repairs the route. */
   readonly cut: (fault: Fault | undefined) => void;
+  /** Keeps the connections open, and holds back the bytes of both directions until the returned function is called. */
+  readonly silence: () => () => void;
 };
 
-export async function holdingProxy(t: ExecutionContext, layout: ClusterLayout): Promise<HoldingProxy> {
+export async function holdingProxy(t: ExecutionContext, layout: ClusterLayout, client = 1): Promise<HoldingProxy> {
   const { clusterId } = accepted(readGenesisFile(layout.genesis));
-  const file = layout.clients[1]?.config ?? "";
+  const file = layout.clients[client]?.config ?? "";
   const text = readFileSync(file, "utf8");
   const held: Request[] = [];
   const sockets = new Set<Socket>();
   let isHeld: Rule = () => false;
   let fault: Fault | undefined;
+  let delayed: (() => void)[] | undefined;
+  const write = (socket: Socket, bytes: Uint8Array): void => {
+    if (delayed === undefined) socket.write(bytes);
+    else delayed.push(() => socket.write(bytes));
+  };
+  const silence = (): (() => void) => {
+    delayed = [];
+    return () => {
+      for (const pass of delayed ?? []) pass();
+      delayed = undefined;
+    };
+  };
   const pass = (request: Request): void => {
     if (isHeld(request.body, request.connection)) held.push(request);
-    else request.connection.write(request.frame);
+    else write(request.connection, request.frame);
   };
   const relay = async (inward: Socket, port: number): Promise<void> => {
     sockets.add(inward.on("error", () => undefined).on("close", () => sockets.delete(inward)));
@@ -40,12 +54,12 @@ export async function holdingProxy(t: ExecutionContext, layout: ClusterLayout): 
     if (fault !== undefined) return;
     const connection = connect(port, "127.0.0.1");
     connection.on("error", () => inward.destroy()).on("end", () => fault ?? inward.end());
-    connection.on("data", (bytes) => fault ?? inward.write(bytes));
+    connection.on("data", (bytes: Buffer) => fault ?? write(inward, bytes));
     for await (const frame of framesOf(inward)) {
       if (fault !== undefined) continue;
       const opened = open(frame.subarray(8), clusterId);
       if (opened.ok) pass({ body: opened.value.body, connection, frame });
-      else connection.write(frame);
+      else write(connection, frame);
     }
     connection.destroy();
   };
@@ -65,7 +79,7 @@ export async function holdingProxy(t: ExecutionContext, layout: ClusterLayout): 
     fault = next;
     if (next !== "drop") for (const socket of sockets) socket.destroy();
   };
-  return { hold, release: () => hold(() => false), held: () => held.map(({ body }) => body), cut };
+  return { hold, release: () => hold(() => false), held: () => held.map(({ body }) => body), cut, silence };
 }
 
 /** The transport's hello has eight bytes, and so has the length before each frame. */

@@ -1,10 +1,13 @@
 /** A cluster with a contract whose functions change with each version, a gateway behind a proxy, and programs that call it. */
+import { createPrivateKey } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { connect, type Ledger, type Result } from "../../client/index.ts";
+import { type Signer, signerOf } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { Body } from "../../wire/types.ts";
-import { eventually, junoEntry, makeCluster, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { type HoldingProxy, holdingProxy } from "./holding-proxy.ts";
 
@@ -38,11 +41,15 @@ type Gateway = {
 
 type Shop = {
   readonly dir: string;
+  readonly cluster: TestCluster;
   readonly open: (client: number, library?: { readonly connect: typeof connect }) => Promise<Ledger>;
   readonly owner: Ledger;
   readonly sourceOf: (path: string, text: string) => string;
   readonly publish: (path: string, text: string) => Promise<Result>;
   readonly proxy: HoldingProxy;
+  /** Puts another client behind a proxy of its own, before it connects. */
+  readonly proxyFor: (client: number) => Promise<HoldingProxy>;
+  readonly signerOf: (client: number) => Promise<Signer>;
   readonly gatewayConfig: string;
   readonly startGateway: (start?: typeof startConfigured) => Promise<Gateway>;
   readonly holdLog: () => Promise<void>;
@@ -51,7 +58,7 @@ type Shop = {
 /** Client 0 owns the modules. Client 1, which the gateway uses, reaches the nodes through `proxy`. */
 export async function startShop(t: ExecutionContext, nodes = 1, entry: string = junoEntry): Promise<Shop> {
   t.timeout(300_000);
-  const cluster = await makeCluster(nodes, 4, 1);
+  const cluster = await makeCluster(nodes, 5, 1);
   t.teardown(cluster.dispose);
   const { dir } = cluster.layout;
   for (let node = 0; node < nodes; node++) cluster.start(node, mostlyIdle, entry);
@@ -80,7 +87,26 @@ export async function startShop(t: ExecutionContext, nodes = 1, entry: string = 
     proxy.hold(isLogRequest);
     await eventually("a request", async () => proxy.held()[0]);
   };
+  const proxyFor = (client: number) => holdingProxy(t, cluster.layout, client);
+  const signerOfClient = async (client: number) => {
+    const pem = readFileSync(join(dir, `client${client}/key.pem`), "utf8");
+    const der = createPrivateKey(pem.slice(pem.indexOf("-----BEGIN"))).export({ type: "pkcs8", format: "der" });
+    return signerOf(await crypto.subtle.importKey("pkcs8", der, "Ed25519", false, ["sign"]), client);
+  };
   await publish("tariff", tariff(1));
   await publish("shop", shop(1));
-  return { dir, open, owner, sourceOf, publish, proxy, gatewayConfig, startGateway, holdLog };
+  return {
+    dir,
+    cluster,
+    open,
+    owner,
+    sourceOf,
+    publish,
+    proxy,
+    proxyFor,
+    signerOf: signerOfClient,
+    gatewayConfig,
+    startGateway,
+    holdLog,
+  };
 }
