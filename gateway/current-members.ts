@@ -2,11 +2,11 @@
  * Makes sure that the gateway knows the latest change of the members before it replaces a name by a key. Its copy may be old although
  * its connections are open, so its client asks the validators (client/core/member-check.ts).
  *
- * Rule  without their answer, a call or a query with a name is refused; any other read gets a warning
+ * Rule  without their answer, a call with a name is refused. A read gets a warning, since reads have to work while the cluster is down
  */
 import { behindMs } from "../consensus/catch-up/limits.ts";
 import { oldAnswerWarning } from "../sdk/old-answers.ts";
-import type { ServedRoute } from "./http/route.ts";
+import type { Answer, ServedRoute } from "./http/route.ts";
 import { addWarningToHeader } from "./http/warnings.ts";
 import { atLeastMs, lagMs } from "./limits.ts";
 import { waitForReplica } from "./replica/fresh-reads.ts";
@@ -64,6 +64,17 @@ export async function doubtAboutMembers(source: MemberSource, signal?: AbortSign
   return source.progress().doubt ?? (await untilMembersAreCurrent(source, isPatient, signal));
 }
 
+/** Reads once the members are current, or else says that the answer may be old. */
+export async function readWithMembers(
+  source: MemberSource,
+  signal: AbortSignal,
+  read: () => Promise<Answer>,
+): Promise<Answer> {
+  const doubt = await doubtAboutMembers(source, signal);
+  const answer = await read();
+  return doubt === undefined || answer.status >= 500 ? answer : addWarningToHeader(answer, oldAnswerWarning(doubt));
+}
+
 /** These answers are the members. Verbs and the SDK read names from them. */
 const memberPaths = ["/v1/members", "/v1/changes"];
 /** A name, alone or in JSON. */
@@ -74,10 +85,7 @@ export function withCurrentMembers<R extends ServedRoute>(route: R, source: Memb
   const handle: ServedRoute["handle"] = async (call) => {
     const usesMembers =
       memberPaths.includes(route.path) || call.search.values().some((value) => nameInParameter.test(value));
-    if (!usesMembers) return route.handle(call);
-    const doubt = await doubtAboutMembers(source, call.signal);
-    const answer = await route.handle(call);
-    return doubt === undefined || answer.status >= 500 ? answer : addWarningToHeader(answer, oldAnswerWarning(doubt));
+    return usesMembers ? readWithMembers(source, call.signal, async () => route.handle(call)) : route.handle(call);
   };
   return { ...route, handle };
 }

@@ -153,7 +153,7 @@ async function runKeyMix(
   const gateway = await startGateway(programs.startGateway);
   const signing = programs.openLedger(gateway.url, { signer: await signerOf(0) });
 
-  /** Undefined if the gateway refuses the request without effect. */
+  /** Undefined if the gateway refuses a call without effect, or warns that its answer to a query may be old. */
   const send = async ({ caller, form }: (typeof namedByAll)[number]): Promise<unknown> => {
     const { call, query } = namedForms[form] ?? {};
     if (caller === "library" || caller === "library behind a proxy") {
@@ -163,7 +163,8 @@ async function runKeyMix(
     // An SDK with a signer needs `args`.
     if (caller === "SDK" && call?.args !== undefined) return (await signing.send(call)).value;
     const answer = await (call ? gateway.ask("/v1/commands?wait=60", { call }) : gateway.ask("/v1/query", query));
-    if (answer.status === 503 && (query !== undefined || answer.effect === "never")) return undefined;
+    if (answer.status === 503 && answer.effect === "never") return undefined;
+    if (query !== undefined && /out of date/.test(answer.headers.get("Juno-Warnings") ?? "")) return undefined;
     t.like(answer, { status: 200, ok: true });
     return answer.value;
   };

@@ -66,7 +66,7 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
   const speak = proxy.silence();
   const key = await replaceKey(dir);
   await sleep(promisedMs);
-  const [refusedCall, refusedQuery, unnamed, rows, members, opening, owning] = await Promise.all([
+  const [refusedCall, warnedQuery, unnamed, rows, members, opening, owning] = await Promise.all([
     ask("/v1/commands?wait=0", { call }),
     ask("/v1/query", query),
     ask("/v1/query", { module: "echo", expression: '"@client4"' }),
@@ -76,9 +76,10 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
     books("account", "trade", "Cash", "--owner", "client4", "--floor", "0", "--timeout", "1"),
   ]);
   t.like(refusedCall, { status: 503, code: "no-quorum", effect: "never" });
-  t.like(refusedQuery, { status: 503, code: "behind" });
+  t.is(warnedQuery.status, 200);
   t.like(unnamed, { status: 200, value: "@client4" });
-  for (const read of [rows, members]) t.regex(read.headers.get("Juno-Warnings"), /^\["the gateway [^"]* out of date"/);
+  for (const read of [warnedQuery, rows, members])
+    t.regex(read.headers.get("Juno-Warnings"), /^\["the gateway [^"]* out of date"/);
   for (const verb of [opening, owning]) {
     t.is(verb.code, 4, verb.stderr);
     t.regex(verb.stderr, /nothing was sent/);

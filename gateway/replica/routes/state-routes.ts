@@ -19,7 +19,7 @@ import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../../wire/limits.ts";
 import type { ClientId } from "../../../wire/types.ts";
 import { signerScopes } from "../../callers/scopes.ts";
-import { type MemberSource, requireCurrentMembers } from "../../current-members.ts";
+import { type MemberSource, readWithMembers } from "../../current-members.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, type Call, json, type Route, route } from "../../http/route.ts";
 import {
@@ -244,7 +244,13 @@ function describe({ state }: Replica, path: string, hash: string): Described | u
   return { path, hash, commands, tables, source: published.source };
 }
 
-async function queryAnswer(
+function queryAnswer(...[replica, prover, versions, call]: Parameters<typeof answerQuery>): Promise<Answer> {
+  const answer = (): Promise<Answer> => answerQuery(replica, prover, versions, call);
+  const usesNames = replica.state.genesis.application === undefined && namesUsedIn(call.body.expression).length > 0;
+  return usesNames ? readWithMembers(replica, call.signal, answer) : answer();
+}
+
+async function answerQuery(
   replica: Source,
   prover: Prover,
   versions: VersionWatch,
@@ -252,11 +258,6 @@ async function queryAnswer(
 ): Promise<Answer> {
   const { module, atLeast } = body;
   const isOpaque = replica.state.genesis.application !== undefined;
-  if (!isOpaque && namesUsedIn(body.expression).length > 0) {
-    const doubt = await requireCurrentMembers(replica, signal);
-    if (doubt !== undefined)
-      return problem("behind", `the gateway ${doubt}; a query with keys in place of names works`);
-  }
   const members = namedMembersOf(replica.newest().configuration);
   const named = isOpaque ? ({ ok: true, value: body.expression } as const) : resolveNames(members, body.expression);
   if (!named.ok) return problem("malformed", `expression: ${named.reason}`);
