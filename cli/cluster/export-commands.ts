@@ -71,7 +71,9 @@ export const exportRoutes: RouteMap<Context> = buildRouteMap<"systemd" | "contai
       parameters: { flags: imageFlags },
       docs: {
         brief: "Write manifests that run the cluster on Kubernetes",
-        customUsage: [{ input: "--out deploy --image registry.example/juno", brief: "then: kubectl apply -k deploy" }],
+        customUsage: [
+          { input: "--out deploy --image registry.example/juno", brief: "then: kubectl apply --server-side -k deploy" },
+        ],
       },
     }),
   },

@@ -6,7 +6,8 @@ import { composeFile, outermost } from "../../cluster/ops/export/compose.ts";
 import { composeServices } from "../../cluster/ops/export/compose-services.ts";
 import { dockerfile, dockerIgnore, isLocalImage } from "../../cluster/ops/export/container.ts";
 import { type Manifests, manifestFiles, manifests } from "../../cluster/ops/export/kubernetes.ts";
-import { type PodFiles, podFiles } from "../../cluster/ops/export/pod-files.ts";
+import { kubernetesSteps } from "../../cluster/ops/export/kubernetes-steps.ts";
+import { podFiles } from "../../cluster/ops/export/pod-files.ts";
 import { presentMembers } from "../../cluster/ops/export/present-members.ts";
 import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../cluster/ops/export/systemd.ts";
 import { type ExportedFile, writeFiles } from "../../cluster/ops/export/write-files.ts";
@@ -46,6 +47,10 @@ export async function exportCompose(this: Context, flags: ImageFlags): Promise<v
   write(this, flags, (layout) => {
     const services = composeServices(layout);
     if (!services.ok) return services;
+    if (process.platform === "win32")
+      this.process.stderr.write(
+        "WARNING: compose.json uses this machine's paths inside the containers, where Windows paths do not work; export in WSL, from a cluster in its file system\n",
+      );
     const file = { name: "compose.json", text: composeFile(services.value, flags.image) };
     const up = `docker compose -f ${shellWord(join(flags.out, file.name))} up --detach`;
     const next = [...imageSteps(flags.out, flags.image), `stop the cluster if juno up runs it, then: ${up}`];
@@ -58,7 +63,9 @@ export async function exportKubernetes(this: Context, flags: ImageFlags): Promis
     const pods = podFiles(layout);
     if (!pods.ok) return pods;
     const files = kubernetesFiles(manifests(pods.value, flags.image));
-    return { ok: true, value: { files, next: kubernetesSteps(flags, pods.value) } };
+    const { dir, out, image } = flags;
+    const next = [...imageSteps(out, image), shareStep(image), ...kubernetesSteps(dir, out, pods.value)];
+    return { ok: true, value: { files, next } };
   });
 }
 
@@ -152,19 +159,8 @@ function kubernetesFiles(made: Manifests): readonly ExportedFile[] {
   ];
 }
 
-function kubernetesSteps({ out, image }: ImageFlags, { nodes }: PodFiles): readonly string[] {
-  const share = isLocalImage(image)
+function shareStep(image: string): string {
+  return isLocalImage(image)
     ? "copy the image to every machine of the cluster, or export with --image REGISTRY/NAME and push it"
     : `docker push ${shellWord(image)}`;
-  const apply = `kubectl apply -k ${shellWord(out)}`;
-  const steps = [...imageSteps(out, image), share];
-  const ran = nodes.filter(({ permit }) => permit === undefined).map(({ name }) => name);
-  if (ran.length > 0) {
-    steps.push(
-      `${ran.join(", ")} ran before and will refuse an empty volume: copy the data folder of each into its volume, or export a new cluster`,
-    );
-  }
-  if (ran.length === nodes.length) return [...steps, apply];
-  const permits = shellWord(join(out, manifestFiles.firstStart));
-  return [...steps, `kubectl apply -f ${permits}`, apply, `once all pods are ready: kubectl delete -f ${permits}`];
 }

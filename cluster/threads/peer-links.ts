@@ -72,7 +72,7 @@ export function followConfiguration(links: PeerLinks, configuration: Configurati
     const url = setup.peers.get(node) ?? peers;
     if (peers !== "" && peers !== url)
       differences.push(
-        `node ${node} is at ${peers} according to the configuration; [[peer]] names ${url}, which is tried first: remove or correct it`,
+        `node ${node} is at ${peers} according to the configuration; [[peer]] names ${url}, which is tried first: remove or correct it, or if it is right, record it with juno member update`,
       );
     const known = byNode.get(node);
     if (known?.url === url) continue;

@@ -137,6 +137,7 @@ export const inBoth: readonly string[] = ["liars/liars"];
 
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
 export const repeats: readonly string[] = [
+  "cluster/ops/export/api-server",
   "e2e/bench-against-loads",
   "e2e/bench-all",
   "hopper/run/flags",

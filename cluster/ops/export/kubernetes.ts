@@ -31,10 +31,10 @@ const volumeSizes = { node: "10Gi", gateway: "30Gi" } as const;
 
 const app = { "app.kubernetes.io/name": "juno" } as const;
 
-export function manifests({ validatorCount, nodes, gateway }: PodFiles, image: string): Manifests {
+export function manifests({ configuration, nodes, gateway }: PodFiles, image: string): Manifests {
   const cluster = [
     headlessService(),
-    ...disruptionBudget(validatorCount, nodes.length),
+    ...disruptionBudget(configuration.validators.length, nodes.length),
     ...nodes.map((node) => nodeSet(node, image)),
     ...(gateway === undefined ? [] : gatewayResources(image)),
   ];
@@ -60,7 +60,7 @@ function listOf(items: readonly Resource[]): object {
 }
 
 /** Names of objects follow from ids: names in the genesis may have characters that Kubernetes refuses. */
-function nameOf(id: number): string {
+export function nameOf(id: number): string {
   return `juno-node${id}`;
 }
 
@@ -74,12 +74,16 @@ function labelsOf(component: string): Readonly<Record<string, string>> {
 
 const validator = { "juno-bft/role": "validator" } as const;
 
+/** Not `stringData`: kustomize reads text as YAML, which changes some characters, and `kubectl apply` never removes a file from it. */
 function secret(name: string, files: Files): Resource {
-  return resource("v1", "Secret", name, { stringData: files });
+  const data = Object.entries(files).map(([file, content]) => [file, Buffer.from(content).toString("base64")]);
+  return resource("v1", "Secret", name, { data: Object.fromEntries(data) });
 }
 
+/** The gateway's resources have a label of their own, so that an upgrade can apply them last. */
 function resource(apiVersion: string, kind: string, name: string, content: object): Resource {
-  return { apiVersion, kind, metadata: { name, labels: app }, ...content };
+  const labels = name === gatewayHost ? labelsOf("gateway") : app;
+  return { apiVersion, kind, metadata: { name, labels }, ...content };
 }
 
 /** Gives each pod its host name, also before the pod is ready: nodes get ready only once they have found each other. */

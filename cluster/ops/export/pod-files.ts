@@ -22,8 +22,8 @@ import type { Checked, Configuration, Member } from "../../../wire/types.ts";
 import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
 import { presentMembers } from "./present-members.ts";
 
-/** Texts by file name. */
-export type Files = Readonly<Record<string, string>>;
+/** Contents by file name. */
+export type Files = Readonly<Record<string, string | Uint8Array>>;
 
 export type NodeFiles = {
   readonly id: number;
@@ -31,10 +31,14 @@ export type NodeFiles = {
   readonly files: Files;
   /** The permit for the first start; undefined if the node has run, so that it needs its data folder. */
   readonly permit: string | undefined;
+  /** Its file in the cluster's folder. */
+  readonly permitPath: string;
+  /** True if the node has run from the cluster's folder. */
+  readonly hasData: boolean;
 };
 
 export type PodFiles = {
-  readonly validatorCount: number;
+  readonly configuration: Configuration;
   readonly nodes: readonly NodeFiles[];
   /** Undefined if the cluster has no gateway. */
   readonly gateway: Files | undefined;
@@ -49,7 +53,7 @@ export function hostOf(id: number): string {
   return `juno-node${id}-0.juno`;
 }
 
-function addressesOf(id: number): PeerAddresses {
+export function addressesOf(id: number): PeerAddresses {
   const host = hostOf(id);
   return { id, url: `tcp://${host}:${ports.peers}`, clients: `tcp://${host}:${ports.clients}` };
 }
@@ -67,10 +71,8 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   const application = readBoundApplication(genesis, layout.application, "application");
   if (!application.ok) return application;
   const shared = {
-    ...(application.value && { [applicationName]: Buffer.from(application.value.bytes).toString() }),
-    ...Object.fromEntries(
-      addedVersions(layout.application).map(({ path, bytes }) => [basename(path), Buffer.from(bytes).toString()]),
-    ),
+    ...(application.value && { [applicationName]: application.value.bytes }),
+    ...Object.fromEntries(addedVersions(layout.application).map(({ path, bytes }) => [basename(path), bytes])),
     "genesis.json": readTextFile(layout.genesis),
     ...(file === undefined ? {} : { "configuration.json": readTextFile(file) }),
   };
@@ -90,7 +92,24 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   }
   const gateway = existsSync(layout.gateway) ? filesOfGateway(layout.gateway, nodes, shared, configuration) : undefined;
   if (gateway?.ok === false) return gateway;
-  return { ok: true, value: { validatorCount: validators.length, nodes, gateway: gateway?.value } };
+  const bytes = Math.max(...[...nodes.map(({ files }) => files), gateway?.value ?? {}].map(bytesOf));
+  if (bytes > secretBytesMax) return tooLarge(bytes);
+  return { ok: true, value: { configuration, nodes, gateway: gateway?.value } };
+}
+
+/** Kubernetes' limit on the contents of one Secret. */
+const secretBytesMax = 1024 * 1024;
+
+function bytesOf(files: Files): number {
+  return Object.values(files).reduce((sum, content) => sum + Buffer.byteLength(content), 0);
+}
+
+function tooLarge(bytes: number): Checked<never> {
+  const [has, holds] = [bytes, secretBytesMax].map((count) => count.toLocaleString("en"));
+  return {
+    ok: false,
+    reason: `a member's files have ${has} bytes, with all versions of the application, but a Kubernetes Secret holds at most ${holds}; make the application smaller, or export for systemd or Compose`,
+  };
 }
 
 function filesOfNode(
@@ -99,7 +118,7 @@ function filesOfNode(
   shared: Files,
   { validators, standbys }: Configuration,
   configs: string,
-): Checked<Pick<NodeFiles, "files" | "permit">> {
+): Checked<Pick<NodeFiles, "files" | "permit" | "permitPath" | "hasData">> {
   const read = readNodeConfig(file, {}, {});
   if (!read.ok) return read;
   const { node, tls, ...rest } = read.value;
@@ -132,7 +151,7 @@ function filesOfNode(
   });
   const files = { "config.toml": config, ...shared, "key.pem": key.value, "http-token": token.value };
   const permit = mayStartEmpty(node.key) ? readTextFile(permitOf(node.key)) : undefined;
-  return { ok: true, value: { files, permit } };
+  return { ok: true, value: { files, permit, permitPath: permitOf(node.key), hasData: existsSync(node.data) } };
 }
 
 function filesOfGateway(

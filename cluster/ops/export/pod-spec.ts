@@ -24,8 +24,11 @@ const folder = "/juno";
  *
  * The key may have been rotated in the volume. So it and the known members are replaced only by a key that no Secret had before,
  * or by a new file of the same key. Encrypting a key changes its file, but not the line with its public key.
+ *
+ * Kubernetes may also open every file of the volume to the group (`fsGroup`). The volume's root keeps those rights, or it would do so at each start.
  */
 export const copyScript: string = `set -e
+find ${volumeName} -mindepth 1 ! -user "$(id -u)" -prune -o ! -type l -exec chmod go-rwx {} +
 if [ ! -e ${volumeName}/key.pem ] && [ -e first-start/key.pem.unused ]; then
   install -m 600 first-start/key.pem.unused ${volumeName}/
 fi
@@ -52,6 +55,7 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
     readOnlyRootFilesystem: true,
     capabilities: { drop: ["ALL"] },
   };
+  const resources = { requests: { cpu: "500m", memory: verb === "start" ? `${mebibytesForSpread}Mi` : "512Mi" } };
   const imagePullPolicy = isLocalImage(image) ? "Never" : "IfNotPresent";
   const own = { name: volumeName, mountPath: `${folder}/${volumeName}` };
   const sources = ["secret", ...(firstStart === undefined ? [] : ["first-start"])];
@@ -77,6 +81,8 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
         imagePullPolicy,
         command: ["sh", "-c", copyScript],
         workingDir: folder,
+        // A quota on requests admits no pod with a container that has none.
+        resources,
         securityContext,
         volumeMounts: [own, ...mounts],
       },
@@ -91,7 +97,7 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
         livenessProbe: { ...probe("/livez"), failureThreshold: 6 },
         // A pod that is not ready uses up the disruption budget. The node knows its present role, which an export cannot.
         readinessProbe: probe(verb === "start" ? "/readyz?standby" : "/readyz"),
-        resources: { requests: { cpu: "500m", memory: verb === "start" ? `${mebibytesForSpread}Mi` : "512Mi" } },
+        resources,
         securityContext,
         volumeMounts: [own, { name: "tmp", mountPath: "/tmp" }],
       },

@@ -11,7 +11,10 @@ example("juno export systemd --dir /var/lib/juno --out deploy", /deploy\/juno@\.
 });
 example("juno export container --out deploy", /deploy\/Dockerfile/);
 example("juno export compose --out deploy", /deploy\/compose\.json/);
-example("juno export k8s --out deploy --image registry.example/juno", /kubectl apply -k deploy/);
+example(
+  "juno export k8s --out deploy --image registry.example/juno",
+  /kubectl apply --server-side --force-conflicts -k deploy/,
+);
 
 given("no cluster", startOver, "echo ObserveAccounts > commands.txt");
 example("juno up -n 4", /4 of 4 nodes answer, leader node/, { keepsRunning: true });

@@ -6,6 +6,7 @@ import { composeServices } from "../../../../cluster/ops/export/compose-services
 import { manifests } from "../../../../cluster/ops/export/kubernetes.ts";
 import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
 import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
+import { junoEntry } from "../../../e2e/cluster-processes.ts";
 import { accepted, reasonOf } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 import { isInPath, newCluster, run } from "./exported-cluster.ts";
@@ -67,3 +68,11 @@ withCompose(
     t.is(node0.volumes[0].source, join(layout.dir, "node0"));
   },
 );
+
+test("on Windows, the export warns that its paths will not work", async (t) => {
+  const { dir } = await newCluster(t);
+  const args = [junoEntry, "export", "compose", "--dir", dir, "--out", temporaryFolder(t)];
+  const traits = join(import.meta.dirname, "../../../loading/windows-traits.cjs");
+  t.regex((await run(process.execPath, ["--require", traits, ...args])).stderr, /WARNING: .*Windows paths do not work/);
+  t.notRegex((await run(process.execPath, args)).stderr, /WARNING/);
+});

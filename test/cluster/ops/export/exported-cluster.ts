@@ -1,6 +1,6 @@
 /** A new cluster in a folder whose name would break files that do not quote it, and programs that read exported files. */
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import type { ExecutionContext } from "ava";
@@ -20,4 +20,12 @@ export async function newCluster(t: ExecutionContext): Promise<ClusterLayout> {
 /** Without a call, since a program may connect to a server at any call. */
 export function isInPath(program: string): boolean {
   return (process.env.PATH ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)));
+}
+
+/** Writes an application of about this size into a folder. Its comment has a character that YAML takes for the end of a line. */
+export function applicationOf(folder: string, bytes: number): string {
+  const file = join(folder, "store.mjs");
+  const source = readFileSync(new URL("../../../../examples/key-value/store.mjs", import.meta.url), "utf8");
+  writeFileSync(file, `${source}\n/* a \u2028 b ${"x".repeat(bytes - source.length)} */\n`);
+  return file;
 }

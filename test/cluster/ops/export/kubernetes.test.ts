@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, write
 import { join } from "node:path";
 import test from "ava";
 import { manifestFiles, manifests } from "../../../../cluster/ops/export/kubernetes.ts";
-import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
+import { type Files, podFiles } from "../../../../cluster/ops/export/pod-files.ts";
 import { copyScript } from "../../../../cluster/ops/export/pod-spec.ts";
 import { readClientConfig } from "../../../../config/client-config.ts";
 import { findCluster } from "../../../../config/files/cluster-layout.ts";
@@ -16,13 +16,12 @@ import { readNodeConfig } from "../../../../config/node-config.ts";
 import { flawOfOrigin } from "../../../../gateway/http/guards.ts";
 import { inForceAtFirst } from "../../../../wire/configuration.ts";
 import type { LogIndex } from "../../../../wire/types.ts";
+import { runJunoHere } from "../../../cli/juno-here.ts";
 import { makeLaterNode } from "../../../e2e/member-changes.ts";
 import { accepted, reasonOf } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
-import { isInPath, newCluster, run } from "./exported-cluster.ts";
+import { applicationOf, isInPath, newCluster, run } from "./exported-cluster.ts";
 import { startMockKubernetes } from "./mock-kubernetes.ts";
-
-type Files = Readonly<Record<string, string>>;
 
 function write(folder: string, files: Files): void {
   mkdirSync(folder, { recursive: true });
@@ -32,7 +31,11 @@ function write(folder: string, files: Files): void {
 test("no pod gets a key of another member", async (t) => {
   const layout = await newCluster(t);
   const { secrets } = manifests(accepted(podFiles(layout)), "juno");
-  const texts = (secrets as { items: { stringData: Files }[] }).items.map((one) => JSON.stringify(one.stringData));
+  const texts = secrets.items.map(({ data }) =>
+    Object.values(data)
+      .map((content) => Buffer.from(content, "base64"))
+      .join(),
+  );
   const client = layout.clients.at(-1);
   const members = [...layout.nodes, ...(client === undefined ? [] : [client])];
   const keys = members.map(({ dir }) => /^MC\w.*$/m.exec(readFileSync(join(dir, "key.pem"), "utf8"))?.[0] ?? "?");
@@ -72,6 +75,76 @@ test("a pod copies its files with their rights, and may start empty once", async
     t.is(flawOfOrigin(guards, { host: `juno-gateway${end}:10300` }), undefined);
   t.truthy(flawOfOrigin(guards, { host: "juno-gateway.bank.example" }));
   t.is(accepted(readClientConfig(client, {}, {})).nodes[3]?.url, "tcp://juno-node3-0.juno:10100");
+});
+
+test("a pod makes its volume private again after Kubernetes has opened it to the group", (t) => {
+  const pod = temporaryFolder(t);
+  const kept = ["key.pem", "key.next.pem", "data/deals/tls.pem"];
+  write(join(pod, "secret"), { "key.pem": "first" });
+  mkdirSync(join(pod, "files/data/deals"), { recursive: true });
+  write(join(pod, "files"), Object.fromEntries(kept.map((name) => [name, "secret"])));
+  execFileSync("chmod", ["-R", "g+rwX", join(pod, "files")]);
+  execFileSync("sh", ["-c", copyScript], { cwd: pod });
+  const groupRights = (name: string): number => statSync(join(pod, "files", name)).mode & 0o070;
+  t.deepEqual([...kept, "."].map(groupRights), [0, 0, 0, 0o070]);
+});
+
+test("every container requests processors and memory, as a quota demands", async (t) => {
+  const { cluster } = manifests(accepted(podFiles(await newCluster(t))), "juno");
+  const pods = cluster.items.map(({ spec }) => spec.template?.spec).filter(Boolean);
+  const containers = pods.flatMap((pod) => [...pod.initContainers, ...pod.containers]);
+  t.deepEqual(
+    containers.map(({ resources }) => Object.keys(resources.requests)),
+    Array(10).fill(["cpu", "memory"]),
+  );
+});
+
+test("Secrets have an application's exact bytes up to 1 MiB in all, and more is refused", async (t) => {
+  const exported = async (bytes: number) => {
+    const dir = temporaryFolder(t);
+    const file = applicationOf(temporaryFolder(t), bytes);
+    t.like(await runJunoHere(["init", "--dir", dir, "--base-port", "20000", "--application", file]), { code: 0 });
+    return { pods: podFiles(accepted(findCluster(dir))), content: readFileSync(file, "base64") };
+  };
+  const sizes = ({ items }) =>
+    items.map(({ data }) => Object.values(data).reduce((sum, text) => sum + atob(text).length, 0));
+  const room = 2 ** 20 - Math.max(...sizes(manifests(accepted((await exported(20_000)).pods), "juno").secrets));
+  const { pods, content } = await exported(20_000 + room);
+  t.is(manifests(accepted(pods), "juno").secrets.items[0].data["application.mjs"], content);
+  t.regex(reasonOf((await exported(20_001 + room)).pods), /have 1,048,577 bytes.* Secret holds at most 1,048,576/);
+});
+
+test("a later export warns of first-start markers until the printed command has removed them", async (t) => {
+  const { dir } = await newCluster(t);
+  const out = temporaryFolder(t);
+  const steps = async () => (await runJunoHere(["export", "k8s", "--dir", dir, "--out", out])).stderr;
+  const first = await steps();
+  t.notRegex(first, /can still start empty/);
+  t.regex(await steps(), /node0, node1, node2, node3 can still start empty/);
+  execFileSync("sh", ["-c", /&& (rm .*)/.exec(first)[1]]);
+  t.notRegex(await steps(), /first-start|start empty|ran before/);
+  t.deepEqual(JSON.parse(readFileSync(join(out, manifestFiles.firstStart), "utf8")).items, []);
+});
+
+test("during a replacement, the export names the second export, and corrects addresses of forwarded ports", async (t) => {
+  const layout = await newCluster(t);
+  const { genesis, clusterId } = accepted(readGenesisFile(layout.genesis));
+  const { member } = (await makeLaterNode(layout, 4)).card;
+  const { configuration: first, origin } = inForceAtFirst(genesis, clusterId);
+  const addresses = ["tcp://juno-node0-0.juno:10000", "tcp://127.0.0.1:10001", "", ""];
+  const configuration = {
+    ...first,
+    index: 9,
+    validators: first.validators.map((node) => ({ ...node, peers: addresses[node.id] })),
+    standbys: [{ ...member, peers: "tcp://juno-node4-0.juno:10000" }],
+    joining: { join: [4], leave: [2], ready: [] },
+  };
+  writeKnownConfiguration(configurationIn(layout.dir), clusterId, { configuration, origin: { ...origin, index: 9 } });
+  const { stderr } = await runJunoHere(["export", "k8s", "--dir", layout.dir, "--out", temporaryFolder(t)]);
+  t.deepEqual(stderr.match(/member update \S+ --peers \S+/g), [
+    "member update node1 --peers tcp://juno-node1-0.juno:10000",
+  ]);
+  t.regex(stderr, /member list --wait.*\n +export and apply again.*kubectl delete statefulset,secret juno-node2\n/);
 });
 
 test("a key that was rotated in the volume stays, until a Secret brings a new one", (t) => {

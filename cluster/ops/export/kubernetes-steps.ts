@@ -1,0 +1,69 @@
+/** The commands that put exported manifests into effect, for people. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { readTextFile } from "../../../config/files/text-file.ts";
+import { juno, shellWord } from "../../../config/juno-command.ts";
+import { manifestFiles, nameOf } from "./kubernetes.ts";
+import { addressesOf, type NodeFiles, type PodFiles } from "./pod-files.ts";
+
+/**
+ * Without `--server-side`, kubectl copies each Secret into an annotation, which may have only 256 KiB. `--force-conflicts` takes over
+ * what was applied without it.
+ */
+const apply = "kubectl apply --server-side --force-conflicts";
+
+/** To be called before the files are written, since an earlier export in `out` shows which nodes may have run. */
+export function kubernetesSteps(dir: string, out: string, pods: PodFiles): string[] {
+  const file = join(out, manifestFiles.cluster);
+  const earlier = existsSync(file) ? readTextFile(file) : "";
+  const inDir = `--dir ${shellWord(dir)}`;
+  const all = `${apply} -k ${shellWord(out)}`;
+  const fresh = pods.nodes.filter(({ permit }) => permit !== undefined);
+  const exportedBefore = fresh.filter(({ id }) => earlier.includes(`"${nameOf(id)}"`));
+  const ranHere = pods.nodes.filter(({ permit, hasData }) => permit === undefined && hasData);
+  const permits = shellWord(join(out, manifestFiles.firstStart));
+  const steps = addressSteps(pods, inDir);
+  if (ranHere.length > 0)
+    steps.push(
+      `${namesOf(ranHere)} ran before and will refuse an empty volume: copy the data folder of each into its volume, or export a new cluster`,
+    );
+  if (exportedBefore.length > 0)
+    steps.push(
+      `${namesOf(exportedBefore)} can still start empty, which is safe only if their pods have never run. Otherwise export again after: ${removal(exportedBefore)}`,
+    );
+  if (fresh.length === 0) steps.push(all);
+  else
+    steps.push(
+      `${apply} -f ${permits}`,
+      all,
+      `once the new pods are ready: kubectl delete -f ${permits} && ${removal(fresh)}`,
+    );
+  const leaving = pods.configuration.joining?.leave ?? [];
+  if (leaving.length === 0) return steps;
+  const names = leaving.map(nameOf).join(" ");
+  return [
+    ...steps,
+    `${juno} member list --wait ${inDir}`,
+    `export and apply again, or no pod can be evicted; then: kubectl delete statefulset,secret ${names}`,
+  ];
+}
+
+/** An admin who reaches the nodes through forwarded ports records those ports as their addresses, unless they have some. */
+function addressSteps({ configuration }: PodFiles, inDir: string): string[] {
+  const recorded = [...configuration.validators, ...configuration.standbys].filter(({ peers }) => peers !== "");
+  return recorded
+    .filter(({ id, peers }) => peers !== addressesOf(id).url)
+    .map(({ id, name }) => {
+      const { url, clients } = addressesOf(id);
+      return `once the cluster runs: ${juno} member update ${shellWord(name)} --peers ${url} --clients ${clients} ${inDir}`;
+    });
+}
+
+function namesOf(nodes: readonly NodeFiles[]): string {
+  return nodes.map(({ name }) => name).join(", ");
+}
+
+/** The next export has a marker for each node whose folder still has one. */
+function removal(nodes: readonly NodeFiles[]): string {
+  return `rm ${nodes.map(({ permitPath }) => shellWord(permitPath)).join(" ")}`;
+}
