@@ -5,7 +5,7 @@ import type { ClientConfig } from "./client-config.ts";
 import { type Founding, readGenesisFile } from "./files/genesis-file.ts";
 import { type KeyPlace, readKeyFile } from "./files/key-file.ts";
 import { newestKnown } from "./files/known-configuration.ts";
-import { readNextKey } from "./files/next-key.ts";
+import { readNextKey, unreadableKey } from "./files/next-key.ts";
 import type { NodeConfig } from "./node-config.ts";
 
 export type Identity = Founding & {
@@ -100,6 +100,8 @@ function readIdentity(
   if (!sameBytes(member.publicKey, pair.value.publicKey)) {
     const next = readNextKey(self, member.publicKey);
     if (next !== undefined) return { ok: true, value: { ...founding.value, ...next } };
+    const foreign = unreadableKey(self.key);
+    if (foreign !== undefined) return refuse(foreign);
     const [have, want] = [pair.value.publicKey, member.publicKey].map((key) => Buffer.from(key).toString("hex"));
     return refuse(
       `[${section}] key: ${self.key} has public key ${have}; the genesis has ${want} for ${self.name}; use the file of that key`,

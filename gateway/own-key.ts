@@ -36,6 +36,17 @@ export function watchClientKey(
   return () => clearInterval(timer);
 }
 
+/** Warns each time that the failure changes. Returns a function that stops it. */
+export function watchFailure(failure: () => string | undefined, warn: (text: string) => void): () => void {
+  let last: string | undefined;
+  const timer = setInterval(() => {
+    const text = failure();
+    if (text !== undefined && text !== last) warn(text);
+    last = text;
+  }, lookMs).unref();
+  return () => clearInterval(timer);
+}
+
 /** Nodes refuse the commands of a former key, so the log alone shows whether they took effect. To be called before any is sent again. */
 export async function settleOldCommands(
   keys: Keys,

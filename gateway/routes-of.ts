@@ -76,6 +76,7 @@ export function routesOf({
   const health = (): readonly Health[] => [
     ...replicaHealth(replica.progress()),
     connectionHealth(client, validators()),
+    healthOf("key", commands.keyFailure?.(), "degraded"),
     healthOf("keys", keys.failure),
     ...deals.report().health,
   ];

@@ -9,7 +9,6 @@
  *     await gateway.value.stop();
  */
 
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openClientOf } from "../client/open-client.ts";
@@ -17,11 +16,13 @@ import { observe } from "../cluster/status/histogram.ts";
 import { watchExpiry } from "../cluster/tls/expiry.ts";
 import { because } from "../config/files/because.ts";
 import { isTemporary } from "../config/files/encrypted-key.ts";
+import { unreadableKey } from "../config/files/next-key.ts";
 import { type GatewayConfig, idleSecondsDefault, keyDefaults } from "../config/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../config/http-address.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { junoVersion } from "../config/version.ts";
+import { makeFolder } from "../ledger/inherit-owner.ts";
 import { explain } from "../ledger/sqlite.ts";
 import { lockFile } from "../ledger/store/lock.ts";
 import { sha256 } from "../pools/sha256.ts";
@@ -46,7 +47,7 @@ import { openapiRoute } from "./http/openapi.ts";
 import { type GatewayServer, type ServerOptions, serve } from "./http/server.ts";
 import { restartMs } from "./limits.ts";
 import { countRequest, createMetrics } from "./metrics.ts";
-import { settleOldCommands, watchClientKey } from "./own-key.ts";
+import { settleOldCommands, watchClientKey, watchFailure } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
 import { knownIndexOf } from "./replica/fresh-reads.ts";
 import { unlessForked } from "./replica/progress.ts";
@@ -175,6 +176,8 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
   opened.defer(replica.value.close);
   await settleOldCommands(keys.value, replica.value, files.value.identity, client.value.client.id as ClientId);
   const restart = whenToRestart(files.value, replica.value, opened);
+  const keyFailure = (): string | undefined => unreadableKey(files.value.client.client.key);
+  opened.defer(watchFailure(keyFailure, (text) => onNote("warn", text)));
   const relayedClients = createRelayedClients(await relayConfig(files.value, replica.value.newest));
   opened.defer(watchCertificate(files.value, onNote));
   opened.defer(() => closeRelayedClients(relayedClients));
@@ -186,6 +189,7 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
     client: client.value.client,
     cluster,
     keys: keys.value,
+    keyFailure,
     searchLog: replica.value.searchLog,
     progress: replica.value.progress,
     relayLimits: config.gateway,
@@ -283,7 +287,7 @@ function openFolder(
 ): Checked<Keys> {
   const { data: folder, keyHours, keyBytesMax } = { ...keyDefaults, ...gateway };
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    makeFolder(folder, 0o700);
     const lock = lockFile(join(folder, "gateway.lock"));
     if (lock === "held") return { ok: false, reason: `${folder} is in use by a running gateway; stop that one first` };
     opened.defer(lock.release);

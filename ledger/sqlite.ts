@@ -1,8 +1,9 @@
 /** The only access to SQLite: opens its files with the settings that durability needs, and explains its errors. */
 
-import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
+import { closeSync, existsSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
+import { inheritOwner } from "./inherit-owner.ts";
 
 export type Database = DatabaseSync;
 export type Statement = StatementSync;
@@ -32,6 +33,7 @@ const waitMs: Readonly<Record<Mode, number>> = { write: 1_000, read: 10_000, imm
 export function openDatabase(file: string, mode: Mode): Database {
   const location = pathToFileURL(file);
   if (mode === "immutable") location.searchParams.set("immutable", "1");
+  const isNew = !existsSync(file);
   const db = new DatabaseSync(location, {
     timeout: waitMs[mode],
     readOnly: mode === "read" || mode === "immutable",
@@ -39,6 +41,8 @@ export function openDatabase(file: string, mode: Mode): Database {
     // Otherwise reading an integer that disk damage made larger than 2^53-1 would throw before any check can refuse it.
     readBigInts: true,
   });
+  // SQLite gives its journals the owner of the database.
+  if (isNew) inheritOwner(file);
   try {
     db.exec("PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON");
     if (mode === "write") makeDurable(db);
@@ -95,6 +99,7 @@ export function statementOf({ db, statements }: StatementCache, sql: string): St
 export function backUpDatabase(from: string, target: string, sql: string): void {
   using source = openDatabase(from, "read");
   const file = openSync(target, "wx", 0o600);
+  inheritOwner(target);
   try {
     source.prepare("VACUUM INTO ?").run(target);
     using copy = openDatabase(target, "build");

@@ -1,6 +1,6 @@
 /** Finds the party of a `juno deal` verb: its gateway's files, and the way to that gateway. */
 
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { hasApplication } from "../../client/open-client.ts";
 import { type ClientConfig, readClientConfig } from "../../config/client-config.ts";
@@ -11,6 +11,7 @@ import { dealFolderOf, type GatewayConfig, readGatewayConfig } from "../../confi
 import { type Identity, readClientIdentity } from "../../config/identity.ts";
 import { juno } from "../../config/juno-command.ts";
 import { type DealFolder, openDealFolder } from "../../gateway/deals/cards.ts";
+import { makeFolder } from "../../ledger/inherit-owner.ts";
 import { renameFileSync } from "../../ledger/rename-file.ts";
 import { GatewayError, StillPending } from "../../sdk/errors.ts";
 import type { Gateway, RequestOptions } from "../../sdk/http.ts";
@@ -92,7 +93,7 @@ export function clientOf(
 /** Replaces the file whole, so that a running gateway never reads half of it. */
 export function writeInFolder({ path }: DealFolder, name: string, text: string | Uint8Array): void {
   const file = join(path, name);
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  makeFolder(dirname(file), 0o700);
   rmSync(`${file}.new`, { force: true });
   must(writePrivateFile(`${file}.new`, Buffer.from(text).toString()));
   renameFileSync(`${file}.new`, file);

@@ -1,5 +1,5 @@
 /** `juno keys`: makes and encrypts key files, and shows the public half of one. */
-import { chownSync, existsSync, realpathSync, rmSync, statSync } from "node:fs";
+import { existsSync, realpathSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { because } from "../../config/files/because.ts";
 import { generateKeyFile, readKeyFile, writeKeyFile } from "../../config/files/key-file.ts";
@@ -59,8 +59,6 @@ function encryptFile(given: string, present: string, command: string): Checked<v
     const written = writeKeyFile(next, pair.value.secretSeed, owner, command);
     const opened = written.ok ? readKeyFile(next, command) : written;
     if (!opened.ok) return { ok: false, reason: `${opened.reason}\n${given} is unchanged` };
-    const { uid, gid } = statSync(file);
-    if (statSync(next).uid !== uid) chownSync(next, uid, gid);
     renameFileSync(next, file);
     syncFolder(dirname(file));
     return { ok: true, value: undefined };

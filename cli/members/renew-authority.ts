@@ -3,7 +3,7 @@
  * the old files and members with the new ones can connect to each other.
  */
 import type { KeyObject } from "node:crypto";
-import { chownSync, existsSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, createAuthority, renewAuthority } from "../../cluster/tls/issue-certificate.ts";
@@ -13,6 +13,7 @@ import { readMemberFolders } from "../../config/files/member-folders.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { commandLine, juno } from "../../config/juno-command.ts";
 import type { TlsPaths } from "../../config/settings/tls-setting.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import { renameFileSync } from "../../ledger/rename-file.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -60,6 +61,7 @@ function renew(site: Site): string {
 function addAuthority(site: Site): string {
   const { cert, key } = createAuthority();
   writeFileSync(formerFile(site), site.authority.cert, { flag: "a" });
+  inheritOwner(formerFile(site));
   trust(site, `${site.ca.trimEnd()}\n${cert}`);
   for (const { ca } of site.members) if (existsSync(authorityKeyFile(ca))) replaceKey(authorityKeyFile(ca), key);
   return `After that, renew every certificate with ${juno} keys certify. Finally, run this with --drop-old`;
@@ -98,12 +100,10 @@ function replaceKey(file: string, key: KeyObject): void {
   replace(file, (next) => writeKey(next, key));
 }
 
-/** Running programs read the file at any moment, and may belong to another user. */
+/** Running programs read the file at any moment. */
 function replace(file: string, write: (next: string) => void): void {
   const next = `${file}.next`;
   rmSync(next, { force: true });
   write(next);
-  const { uid, gid } = statSync(file);
-  if (statSync(next).uid !== uid) chownSync(next, uid, gid);
   renameFileSync(next, file);
 }

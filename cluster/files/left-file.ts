@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isTable } from "../../config/settings/layers.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 
 /** A state at a checkpoint that validators disagree with. */
 export type Difference = {
@@ -25,6 +26,7 @@ export function noteDifference(data: string, difference: Difference): boolean {
   const isSecond = existsSync(suspicionIn(data));
   const [file, content] = isSecond ? [leftIn(data), difference] : [suspicionIn(data), difference.index];
   writeFileSync(file, `${JSON.stringify(content)}\n`, { flush: true });
+  inheritOwner(file);
   return isSecond;
 }
 

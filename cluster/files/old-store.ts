@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { because } from "../../config/files/because.ts";
 import { matchesSchema } from "../../config/settings/matches-schema.ts";
 import type { Forgotten } from "../../consensus/rolled-back.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import type { Durable } from "../../wire/durable.ts";
 
 /** Refuses a start before any actor has begun its work, so the other nodes of the process can go on. */
@@ -34,6 +35,7 @@ export function markOldStore(data: string, forgotten: Forgotten): string {
   const reason = reasonText(data, forgotten);
   try {
     writeFileSync(markerIn(data), `${JSON.stringify(forgotten)}\n`, { flush: true });
+    inheritOwner(markerIn(data));
     return reason;
   } catch (error) {
     return `${reason}. That file could not be written, so keep this node from starting again: ${because(error)}`;

@@ -4,6 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { isTable } from "../../config/settings/layers.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
 
 /**
@@ -22,6 +23,7 @@ export function noteReached(keyFile: string, reached: Reached | undefined): void
   const { term, commitIndex, changeIndex = 0 } = reached;
   try {
     writeFileSync(reachedFile(keyFile), `${JSON.stringify({ term, commitIndex, changeIndex })}\n`);
+    inheritOwner(reachedFile(keyFile));
   } catch {
     // The next call may succeed.
   }

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 
 /** This many crashes within an hour are a loop. */
 const loopCrashes = 3;
@@ -17,6 +18,7 @@ export function recordStart(dataFolder: string, now: number): number[] {
     const earlier = existsSync(file) ? (readFileSync(file, "utf8").match(/\d+/g) ?? []) : [];
     starts = [...earlier.slice(-loopCrashes).map(Number), now];
     writeFileSync(file, `${starts.join("\n")}\n`);
+    inheritOwner(file);
   } catch {
     // The store reports a disk that fails.
   }

@@ -1,6 +1,5 @@
 /** Turns a node's configuration and identity into the setup that its actors start from. */
 
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { readBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
@@ -8,6 +7,7 @@ import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 import { heartbeatScale, sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
+import { makeFolder } from "../../ledger/inherit-owner.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
@@ -31,7 +31,7 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
   if (!firstWrite.ok) return firstWrite;
   const { data } = config.node;
   try {
-    mkdirSync(data, { recursive: true });
+    makeFolder(data);
   } catch (error) {
     return { ok: false, reason: `[node] data: ${because(error)}` };
   }

@@ -4,7 +4,13 @@
  */
 
 import { readKeyFile } from "../../config/files/key-file.ts";
-import { adoptNextKey, nextKeyFile, readNextKey, rememberConfiguration } from "../../config/files/next-key.ts";
+import {
+  adoptNextKey,
+  nextKeyFile,
+  readNextKey,
+  rememberConfiguration,
+  unreadableKey,
+} from "../../config/files/next-key.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sameBytes } from "../../wire/types.ts";
 import { healthReporter } from "../status/node-parts.ts";
@@ -33,7 +39,7 @@ export function watchOwnKey(
   const own = publicKeyOf(secretSeed);
   const place = { key: keyFile, passphraseCommand };
   const report = healthReporter("key", onNote);
-  let notedAt = Number.NEGATIVE_INFINITY;
+  let noted: { readonly warning: string; readonly at: number } | undefined;
   async function look(): Promise<void> {
     const wanted = await applier.ownKey();
     if (wanted === undefined) return report(undefined);
@@ -53,9 +59,10 @@ export function watchOwnKey(
       onKey(pair.value.secretSeed);
       return;
     }
-    if (performance.now() - notedAt < noteMs) return;
-    notedAt = performance.now();
-    report(`this node has a new key and does not vote without it: put its file at ${keyFile}`);
+    const warning = `this node has a new key and does not vote without it: ${unreadableKey(keyFile) ?? `put its file at ${keyFile}`}`;
+    if (warning === noted?.warning && performance.now() - noted.at < noteMs) return;
+    noted = { warning, at: performance.now() };
+    report(warning);
   }
   // This fails only while the node is stopping.
   const timer = setInterval(() => void look().catch(() => undefined), lookMs).unref();

@@ -16,6 +16,7 @@ export type Position = {
   readonly left?: object;
   readonly stuck?: readonly string[];
   readonly membership?: string;
+  readonly health?: readonly { readonly name: string; readonly state: string }[];
 };
 
 /** Fewer missing entries are fetched before anyone could read a warning. */
@@ -29,7 +30,8 @@ export function isCatchingUp({ catchUp, appliedIndex, commitIndex, membership = 
   return catchUp.isBehind || (isStarting && (catchUp.knownIndex ?? commitIndex) - appliedIndex >= missedCountMin);
 }
 
-/** A node that replays its log or has left answers, but does not vote. A vote passes through every actor except the applier. */
-export function canVote({ starting, left, stuck = [] }: Position): boolean {
-  return starting === undefined && left === undefined && stuck.every((actor) => actor === "applier");
+/** A node that replays its log, has left or lacks its key answers, but does not vote. A vote passes through every actor except the applier. */
+export function canVote({ starting, left, stuck = [], health = [] }: Position): boolean {
+  const hasKey = !health.some(({ name, state }) => name === "key" && state !== "ok");
+  return hasKey && starting === undefined && left === undefined && stuck.every((actor) => actor === "applier");
 }

@@ -8,10 +8,16 @@ import type { InForce } from "../../wire/configuration.ts";
 import { type Digest, sameBytes } from "../../wire/types.ts";
 import { type KeyPlace, readKeyFile } from "./key-file.ts";
 import { configurationIn, readKnownConfiguration, writeKnownConfiguration } from "./known-configuration.ts";
+import { foreignOwnerOf } from "./private-file.ts";
 
 /** Where the new key is until it is in force and replaces the old file. */
 export function nextKeyFile(keyFile: string): string {
   return join(dirname(keyFile), "key.next.pem");
+}
+
+/** Names the owner if the member's key, or its next one, belongs to another user. */
+export function unreadableKey(keyFile: string): string | undefined {
+  return foreignOwnerOf(keyFile) ?? foreignOwnerOf(nextKeyFile(keyFile));
 }
 
 /** Puts the new key, which is in force, into the place of the old one. Several programs may do it at the same time. */

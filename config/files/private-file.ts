@@ -1,5 +1,18 @@
 /** Files that only their owner may read, because they hold a secret. */
-import { closeSync, constants, fchmodSync, fstatSync, fsyncSync, openSync, unlinkSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fstatSync,
+  fsyncSync,
+  openSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, resolve } from "node:path";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import type { Checked } from "../../wire/types.ts";
 import { juno, shellWord } from "../juno-command.ts";
 import { because, unreadable } from "./because.ts";
@@ -32,9 +45,34 @@ export function readPrivateFile(path: string, platform: NodeJS.Platform = proces
       return refuse(`${path}: is not a key file, since it is larger than ${bytesMax} bytes; correct the path`);
     return { ok: true, value: readTextFile(file) };
   } catch (error) {
-    return refuse(unreadable(error, path, `correct the path, or make the file with ${juno} init`));
+    return refuse(
+      foreignOwnerOf(path) ?? unreadable(error, path, `correct the path, or make the file with ${juno} init`),
+    );
   } finally {
     if (file !== undefined) closeSync(file);
+  }
+}
+
+/** If this user may not read a file since it, or a folder around it, belongs to another user: one line that says so, with the remedy. */
+export function foreignOwnerOf(path: string): string | undefined {
+  const user = process.geteuid?.();
+  let closed: string | undefined;
+  // Inside a closed folder, the system refuses every path, whether or not it exists.
+  for (let at = resolve(path); isRefused(at, closed === undefined ? constants.R_OK : constants.X_OK); at = dirname(at))
+    closed = at;
+  const owner = closed === undefined ? user : statSync(closed, { throwIfNoEntry: false })?.uid;
+  if (closed === undefined || owner === user) return undefined;
+  const subject = closed === resolve(path) ? "it" : `its folder ${closed}`;
+  const remedy = `run this as that user, or as root: chown ${user} ${shellWord(closed)}`;
+  return `${path}: this user may not read it, since ${subject} belongs to ${owner === 0 ? "root" : `user ${owner}`}; ${remedy}`;
+}
+
+function isRefused(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode);
+    return false;
+  } catch (error) {
+    return Object(error).code === "EACCES" && path !== dirname(path);
   }
 }
 
@@ -44,6 +82,7 @@ export function writePrivateFile(path: string, text: string): Checked<void> {
   try {
     file = openSync(path, "wx", 0o600);
     fchmodSync(file, 0o600);
+    inheritOwner(path);
     writeFileSync(file, text);
     fsyncSync(file);
     return { ok: true, value: undefined };

@@ -1,5 +1,5 @@
 /** Changes one `[[caller]]` in a gateway's configuration. The rest of the file stays as it is, with its comments. */
-import { chmodSync, chownSync, realpathSync, rmSync, statSync } from "node:fs";
+import { chmodSync, realpathSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "smol-toml";
@@ -9,6 +9,7 @@ import { readTextFile } from "../../config/files/text-file.ts";
 import { type CallerConfig, parseGatewayConfig } from "../../config/gateway-config.ts";
 import { type Environment, isTable } from "../../config/settings/layers.ts";
 import { parseToml } from "../../config/settings/read-settings.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import { renameFileSync } from "../../ledger/rename-file.ts";
 import { syncFolder } from "../../ledger/sync-folder.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -75,9 +76,8 @@ function replaceFile(file: string, text: string): Checked<void> {
   const written = writePrivateFile(next, text);
   if (!written.ok) return written;
   try {
-    const { mode, uid, gid } = statSync(file);
-    chownSync(next, uid, gid);
-    chmodSync(next, mode);
+    if (!inheritOwner(next, file)) throw new Error("it belongs to another user");
+    chmodSync(next, statSync(file).mode);
     renameFileSync(next, file);
     syncFolder(dirname(file));
     return written;

@@ -57,6 +57,8 @@ type Parts = {
   readonly client: JunoClient;
   readonly cluster: Digest;
   readonly keys: Keys;
+  /** Why the gateway cannot read its key. Nodes refuse a key that was replaced, which looks like a missing quorum. */
+  readonly keyFailure?: () => string | undefined;
   readonly searchLog: SearchLog;
   readonly progress: ForkGate["progress"];
   /** From then on, commands under way stay unfinished on disk: the next start sends them again. */
@@ -76,8 +78,6 @@ export type Commands = Parts & {
   /** Resolves when nothing of an earlier process is under way any more: until then no command may get a number. */
   recovered: Promise<unknown>;
 };
-
-const noQuorum: Failure = notSent("no-quorum", "too few validators are connected");
 
 export function createCommands(parts: Parts): Commands {
   return {
@@ -133,6 +133,7 @@ export async function sendAgain(commands: Commands, all: readonly Sent[]): Promi
 /** Takes the commands back if none is signed yet, so that they can never take effect. */
 export function cancelUnsigned(commands: Commands, { sent, cancel }: Submission): void {
   if (sent.some(({ request }) => request !== undefined)) return;
+  const noQuorum = notSent("no-quorum", commands.keyFailure?.() ?? "too few validators are connected");
   for (const one of sent) end(commands, one, noQuorum);
   cancel.abort();
 }

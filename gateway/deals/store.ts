@@ -9,6 +9,7 @@ import { contentAt, decodeDocument, type Item, type Label, type Opened, position
 import { stepLifeMs } from "../../deals/limits.ts";
 import { type DealContract, decodeContract, encodeContract } from "../../deals/private-machine.ts";
 import type { Deal, Disk, Held, Write } from "../../deals/protocol.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import {
   backUpDatabase,
   bytesOf,
@@ -96,6 +97,7 @@ export function openStore(file: string, party: string, cluster: string, mode: "w
   // A crash during the first start can leave an empty file.
   if (!statSync(file, { throwIfNoEntry: false })?.size) {
     closeSync(openSync(file, "a", 0o600));
+    inheritOwner(file);
     // The size of pages is fixed before the write-ahead log begins.
     using empty = openDatabase(file, "lock");
     empty.exec(`PRAGMA page_size = ${pageBytes}; VACUUM`);

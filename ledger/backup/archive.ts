@@ -3,10 +3,11 @@
  * needs them again, so they can be moved to another disk. `juno audit` reads them, and so does archive-reader.ts.
  */
 
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { digestAt } from "../../wire/entries.ts";
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
+import { makeFolder } from "../inherit-owner.ts";
 import { bytesOf, type Database, integerOf, openDatabase } from "../sqlite.ts";
 import { readBase } from "../store/base-row.ts";
 import { kindOf, ownerOf } from "../store/schema.ts";
@@ -31,7 +32,7 @@ export function archiveLog(
   options: ArchiveOptions = {},
 ): Copy | undefined {
   const { folder = dirname(store), bytesMax = archiveBytesMax } = options;
-  makeFolder(folder);
+  makeDurableFolder(folder);
   // The folder may have been chosen after the last archive was written.
   const earlier = archiveOfOldest(store, cluster, folder) ?? archiveOfOldest(store, cluster, dirname(store));
   if (earlier !== undefined) return earlier;
@@ -49,8 +50,8 @@ export function archiveLog(
 }
 
 /** New folders must outlast a power cut, since the entries in them are deleted from the store. */
-function makeFolder(folder: string): void {
-  const outermost = mkdirSync(folder, { recursive: true });
+function makeDurableFolder(folder: string): void {
+  const outermost = makeFolder(folder);
   if (outermost === undefined) return;
   for (let made = folder; made.length >= outermost.length; made = dirname(made)) syncFolder(dirname(made));
 }

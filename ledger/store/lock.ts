@@ -2,9 +2,10 @@
  * Prevents two nodes from using the same folder. The operating system holds the lock (an exclusive SQLite transaction)
  * for the process, so it ends with the process, even after a crash.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Checked } from "../../wire/types.ts";
+import { inheritOwner, makeFolder } from "../inherit-owner.ts";
 import { busy, type Database, explain, openDatabase, resultCodeOf } from "../sqlite.ts";
 
 export type Lock = { readonly release: () => void };
@@ -16,12 +17,13 @@ export type Lock = { readonly release: () => void };
 export function lockFolder(dir: string): Checked<Lock> {
   const pidFile = join(dir, "node.pid");
   try {
-    mkdirSync(dir, { recursive: true });
+    makeFolder(dir);
     const lock = lockFile(join(dir, "node.lock"));
     if (lock === "held") {
       return { ok: false, reason: `${dir} is in use by a running node${holder(pidFile)}; stop that one first` };
     }
     writeFileSync(pidFile, `${process.pid}\n`);
+    inheritOwner(pidFile);
     const release = (): void => {
       rmSync(pidFile, { force: true });
       lock.release();

@@ -4,7 +4,7 @@
  *
  * Rule  the gateway's present files are only read
  */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { continueState } from "../../../cluster/ops/recover/continue-state.ts";
@@ -12,6 +12,7 @@ import type { Trust } from "../../../cluster/replica/known-log.ts";
 import { type LogCopy, openLogCopy, unlessDamaged } from "../../../cluster/replica/log-copy.ts";
 import { type FoundState, type Sound, type SoundLog, soundLogs } from "../../../cluster/replica/sound-logs.ts";
 import { type Span, spansText, uncovered } from "../../../cluster/replica/spans.ts";
+import { inheritOwner, makeFolder } from "../../../ledger/inherit-owner.ts";
 import { snapshotFile } from "../../../ledger/snapshots/snapshot-files.ts";
 import { lockFile } from "../../../ledger/store/lock.ts";
 import { base64Of } from "../../../sdk/base64.ts";
@@ -106,7 +107,7 @@ function openScratch(data: string, opened: DisposableStack): string {
   opened.defer(lock.release);
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
   remove();
-  mkdirSync(folder);
+  makeFolder(folder);
   opened.defer(remove);
   return folder;
 }
@@ -193,6 +194,7 @@ type Replay = { readonly log: SoundLog; readonly state: FoundState | undefined; 
 async function replay(run: Run, { era, trust }: Sources, { log, state, upTo }: Replay): Promise<void> {
   const from = state?.point.index ?? 0;
   const folder = mkdtempSync(join(run.scratch, "volume-"));
+  inheritOwner(folder);
   {
     await using opened = new AsyncDisposableStack();
     const results = openResults(join(folder, resultsName), era.cluster, undefined, "volume");

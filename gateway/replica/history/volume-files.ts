@@ -10,7 +10,6 @@ import {
   copyFileSync,
   existsSync,
   linkSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   rmdirSync,
@@ -20,6 +19,7 @@ import {
 import { dirname, join } from "node:path";
 import { unlessDamaged } from "../../../cluster/replica/log-copy.ts";
 import { readGenesisFile, renderGenesis } from "../../../config/files/genesis-file.ts";
+import { inheritOwner, makeFolder } from "../../../ledger/inherit-owner.ts";
 import { renameFileSync } from "../../../ledger/rename-file.ts";
 import { snapshotFile, snapshotsIn } from "../../../ledger/snapshots/snapshot-files.ts";
 import { syncFolder } from "../../../ledger/sync-folder.ts";
@@ -79,7 +79,7 @@ export function erasOf(data: string, present: Genesis, offered: readonly Genesis
 }
 
 function replaceFile(file: string, text: string): void {
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  makeFolder(dirname(file), 0o700);
   writeFileSync(`${file}.${process.pid}`, text, { flush: true });
   renameFileSync(`${file}.${process.pid}`, file);
 }
@@ -111,7 +111,7 @@ function numbersIn(folder: string): readonly number[] {
 export function newVolume(era: string): string {
   for (;;) {
     const volume = join(era, String((numbersIn(era).at(-1) ?? 0) + 1));
-    if (mkdirSync(volume, { recursive: true, mode: 0o700 }) === undefined) continue;
+    if (makeFolder(volume, 0o700) === undefined) continue;
     for (const parent of [era, dirname(era)]) syncFolder(parent);
     return volume;
   }
@@ -132,6 +132,7 @@ export function markOf(folder: string, mark: Mark): string | undefined {
 
 export function setMark(folder: string, mark: Mark, reason: string): void {
   writeFileSync(join(folder, mark), `${reason}\n`, { flush: true });
+  inheritOwner(join(folder, mark));
 }
 
 /** For files that never change. Does nothing if the file is missing. */
@@ -142,6 +143,7 @@ export function linkFile(from: string, to: string): void {
     linkSync(from, to);
   } catch {
     copyFileSync(from, to, constants.COPYFILE_FICLONE);
+    inheritOwner(to);
   }
 }
 

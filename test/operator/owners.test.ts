@@ -1,0 +1,166 @@
+/** Root runs verbs next to a node and a gateway that have users of their own, as with `juno export systemd`. */
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, chownSync, lstatSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import ava, { type ExecutionContext } from "ava";
+import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { applicationOf } from "../cluster/ops/export/exported-cluster.ts";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
+import { eventually, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { askAt } from "../gateway/configured-gateway.ts";
+
+/** The system needs no names for them. */
+const [nodeUser, gatewayUser] = [61_001, 61_002];
+const as = (user: number) => ({ uid: user, gid: user, cwd: "/", env: { PATH: process.env.PATH, ...oneThread } });
+
+function test(title: string, body: (t: ExecutionContext) => Promise<void>): void {
+  const lacks = (): string | undefined => {
+    if (process.geteuid?.() !== 0) return "only root can act as other users";
+    const probe = spawnSync(process.execPath, ["--check", junoEntry], as(nodeUser));
+    return probe.status === 0 ? undefined : "other users cannot read this checkout";
+  };
+  const reason = lacks();
+  if (reason === undefined) ava.serial(title, body);
+  else ava.serial.skip(`${title} (skipped: ${reason})`, body);
+}
+
+async function siteOf(t: ExecutionContext, ...flags: string[]) {
+  t.timeout(300_000);
+  const root = temporaryFolder(t);
+  chmodSync(root, 0o755);
+  const dir = join(root, "juno");
+  const at = (name: string): string => join(dir, name);
+  t.like(await runJunoHere(["init", "-n", "1", "--base-port", "0", "--dir", dir, ...flags]), { code: 0 });
+  const client = /client = "\.\.\/(\w+)/.exec(readFileSync(at("gateway/config.toml"), "utf8"))[1];
+  const owners = { node0: nodeUser, admin0: nodeUser, gateway: gatewayUser, [client]: gatewayUser };
+  execFileSync("chown", ["-R", `${nodeUser}:${nodeUser}`, dir]);
+  execFileSync("chown", ["-R", `${gatewayUser}:${gatewayUser}`, at("gateway"), at(client)]);
+
+  const checkOwners = (what: string): void => {
+    const foreign = Object.entries(owners).flatMap(([folder, user]) =>
+      readdirSync(at(folder), { recursive: true, encoding: "utf8" })
+        .map((name) => at(join(folder, name)))
+        .filter((path) => (lstatSync(path, { throwIfNoEntry: false })?.uid ?? user) !== user),
+    );
+    t.deepEqual(foreign, [], what);
+  };
+  /** With the umask of a hardened system, every new file is private. */
+  const asRoot = async (...args: string[]): Promise<void> => {
+    const before = process.umask(0o077);
+    const { code, stderr } = await runJunoHere(args).finally(() => process.umask(before));
+    t.is(code, 0, `${args.join(" ")}: ${stderr}`);
+    checkOwners(args.join(" "));
+  };
+  const serve = (user: number, verb: string, folder: string) => {
+    const child = spawn(process.execPath, [junoEntry, verb, "--config", at(`${folder}/config.toml`)], as(user));
+    const ended = once(child, "close");
+    let output = "";
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+    const stop = () => child.kill() && ended;
+    t.teardown(stop);
+    const says = (pattern: RegExp) =>
+      eventually(`${pattern} of ${folder}`, async () => pattern.exec(output) ?? undefined, 120_000).catch((cause) =>
+        Promise.reject(new Error(output, { cause })),
+      );
+    return { ended, stop, says };
+  };
+  return { root, dir, at, client, asRoot, checkOwners, serve };
+}
+
+const create = (url: string, name: string) =>
+  askAt(`${url}/v1/commands`, { body: { command: `CreateAccount ${name}` } });
+const untilCreated = (url: string, name: string) =>
+  eventually(
+    "an answer",
+    async () => (await create(url, name).catch(() => undefined))?.status === 200 || undefined,
+    120_000,
+  );
+
+test("the owner of a member's folder owns all that root's verbs write there, and the services go on", async (t) => {
+  const { root, dir, at, client, asRoot, checkOwners, serve } = await siteOf(t, "--tls");
+  const gatewayConfig = ["--config", at("gateway/config.toml")];
+  const [port] = await freePorts(1, "127.0.0.1");
+  const node = serve(nodeUser, "start", "node0");
+  const gateway = serve(gatewayUser, "gateway", "gateway");
+  const [, url] = await gateway.says(/"url":"(.*?)"/);
+  await untilCreated(url, "before");
+  for (const name of ["admin0", client, "node0"]) await asRoot("keys", "rotate", name, "--dir", dir);
+  await untilCreated(url, "after");
+  await asRoot("send", "ObserveAccounts", "--config", at(`${client}/config.toml`));
+  await asRoot("keys", "new", at("node0/spare.pem"));
+  await asRoot("keys", "encrypt", at("node0/spare.pem"), "--passphrase-command", "echo a long passphrase");
+  await asRoot("keys", "renew-authority", "--dir", dir);
+  await asRoot("keys", "certify", at("node0/tls/cert.pem"), at(`${client}/tls/cert.pem`), "--dir", dir);
+  await asRoot(
+    "deal",
+    "card",
+    "--name",
+    "north",
+    "--listen",
+    `127.0.0.1:${port}`,
+    "--out",
+    join(root, "card"),
+    ...gatewayConfig,
+  );
+  await asRoot("gateway", "token", "shop", "--scope", "read", ...gatewayConfig);
+  await asRoot("gateway", "revoke", "shop", ...gatewayConfig);
+  await asRoot("backup", at("node0"), join(root, "backup.sqlite"));
+  await asRoot("gateway", "import", join(root, "backup.sqlite"), ...gatewayConfig);
+  await Promise.all([gateway.stop(), node.stop()]);
+  await asRoot("audit", at("node0/data"), "--genesis", at("genesis.json"));
+
+  const byRoot = [serve(0, "start", "node0"), serve(0, "gateway", "gateway")];
+  await byRoot[0].says(/becoming leader/);
+  await byRoot[1].says(/"url"/);
+  await Promise.all(byRoot.map(({ stop }) => stop()));
+  checkOwners("start and gateway");
+  await asRoot("gateway", "downgrade", ...gatewayConfig);
+});
+
+test("the owner of a cluster's folder owns the version of an application that root adds", async (t) => {
+  const { root, dir, asRoot } = await siteOf(t, "--application", applicationOf(temporaryFolder(t), 20_000));
+  await asRoot("application", "add", applicationOf(root, 30_000), "--dir", dir);
+  const added = readdirSync(dir).filter((name) => name.startsWith("application-"));
+  t.deepEqual(
+    added.map((name) => lstatSync(join(dir, name)).uid),
+    [nodeUser],
+  );
+});
+
+test("a node and a gateway that cannot read their new keys name the owner, and the node counts as no vote", async (t) => {
+  const { dir, at, client, serve } = await siteOf(t);
+  const node = serve(nodeUser, "start", "node0");
+  const gateway = serve(gatewayUser, "gateway", "gateway");
+  const [, url] = await gateway.says(/"url":"(.*?)"/);
+  await untilCreated(url, "before");
+  const blame = (name: string) =>
+    new RegExp(`${name}/key(\\.next)?\\.pem: this user may not read it, since it belongs to root`);
+  /** In a folder of root, the new key belongs to root. */
+  const rotateForRoot = async (name: string): Promise<void> => {
+    for (const file of ["key.pem", "."]) chownSync(at(`${name}/${file}`), 0, 0);
+    chmodSync(at(name), 0o755);
+    t.like(await runJunoHere(["keys", "rotate", name, "--dir", dir]), { code: 0 });
+  };
+
+  await rotateForRoot(client);
+  await gateway.says(blame(client));
+  t.regex(await (await fetch(`${url}/readyz?verbose`)).text(), blame(client));
+  // A command is accepted while the nodes have not yet closed the former key's connections.
+  const refusal = await eventually("a refusal", async () => {
+    const answer = await askAt(`${url}/v1/commands?wait=1`, { body: { command: "ObserveAccounts" } });
+    return answer.status === 503 ? answer : undefined;
+  });
+  t.regex(JSON.stringify(refusal), blame(client));
+  await rotateForRoot("node0");
+  await node.says(new RegExp(`does not vote without it: .*${blame("node0").source}`));
+  const status = await runJunoHere(["status", "--dir", dir]);
+  t.is(status.code, 1);
+  t.regex(status.stdout + status.stderr, blame("node0"));
+  t.notRegex(status.stdout + status.stderr, /firewall/);
+  await node.stop();
+  const again = serve(nodeUser, "start", "node0");
+  t.deepEqual(await again.ended, [2, null]);
+  await again.says(blame("node0"));
+});
