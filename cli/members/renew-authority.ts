@@ -2,8 +2,8 @@
  * `juno keys renew-authority`: renews or replaces the cluster's TLS authority in the folders of this machine. At each step, members with
  * the old files and members with the new ones can connect to each other.
  */
-import type { KeyObject } from "node:crypto";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { createPrivateKey, type KeyObject } from "node:crypto";
+import { existsSync, lstatSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, createAuthority, renewAuthority } from "../../cluster/tls/issue-certificate.ts";
@@ -63,8 +63,21 @@ function addAuthority(site: Site): string {
   writeFileSync(formerFile(site), site.authority.cert, { flag: "a" });
   inheritOwner(formerFile(site));
   trust(site, `${site.ca.trimEnd()}\n${cert}`);
-  for (const { ca } of site.members) if (existsSync(authorityKeyFile(ca))) replaceKey(authorityKeyFile(ca), key);
+  for (const { ca } of site.members) if (holdsKey(site, ca)) replaceKey(authorityKeyFile(ca), key);
   return `After that, renew every certificate with ${juno} keys certify. Finally, run this with --drop-old`;
+}
+
+/** Only a member that has an authority's key gets the next one. Any service can create a file or a link of that name in its own folder. */
+function holdsKey({ keeper, ca }: Site, caFile: string): boolean {
+  if (caFile === keeper) return true;
+  try {
+    const file = authorityKeyFile(caFile);
+    if (!lstatSync(file).isFile()) return false;
+    const key = createPrivateKey(readTextFile(file));
+    return certificatesIn(ca).some((certificate) => certificate.checkPrivateKey(key));
+  } catch {
+    return false;
+  }
 }
 
 function dropFormer(site: Site): string {
