@@ -1,5 +1,5 @@
 /** `juno export`: writes files with which other programs run or monitor a cluster. Starts nothing. */
-import { existsSync } from "node:fs";
+import { constants, existsSync, statSync } from "node:fs";
 import { basename, dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { composeFile, outermost } from "../../cluster/ops/export/compose.ts";
@@ -13,6 +13,7 @@ import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../clust
 import { type ExportedFile, writeFiles } from "../../cluster/ops/export/write-files.ts";
 import { foldersOfGateway, foldersOfNode } from "../../cluster/ops/export/written-folders.ts";
 import { readClientConfig } from "../../config/client-config.ts";
+import { addedVersions } from "../../config/files/application-versions.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { shellWord } from "../../config/juno-command.ts";
@@ -120,6 +121,10 @@ function systemdFiles({ dir, nodes, gateway }: ClusterLayout, flags: SystemdFlag
     });
     services.push(gatewayUnitName);
     owners.push(ownerStep(flags.gatewayUser, writable));
+    const { application } = read.value.gateway;
+    const versions =
+      application === undefined ? [] : [application, ...addedVersions(application).map(({ path }) => path)];
+    if (flags.gatewayUser !== flags.user) owners.push(...sharingSteps(dir, [client.value.client.genesis, ...versions]));
   }
   const units = files.map(({ name }) => shellWord(join(flags.out, name))).join(" ");
   const next = [
@@ -133,6 +138,15 @@ function systemdFiles({ dir, nodes, gateway }: ClusterLayout, flags: SystemdFlag
 function ownerStep(user: string, folders: readonly string[]): string {
   const words = folders.map(shellWord).join(" ");
   return `${folders.every((folder) => existsSync(folder)) ? "" : `mkdir -p ${words} && `}chown -R ${user} ${words}`;
+}
+
+/** The gateway's user reads these files in the nodes' folder. A strict umask has closed both to other users. */
+function sharingSteps(dir: string, files: readonly string[]): string[] {
+  const step = (right: string, bit: number, paths: readonly string[]): string[] => {
+    const closed = paths.filter((path) => existsSync(path) && (statSync(path).mode & bit) === 0);
+    return closed.length === 0 ? [] : [`chmod a+${right} ${closed.map(shellWord).join(" ")}`];
+  };
+  return [...step("x", constants.S_IXOTH, [dir]), ...step("r", constants.S_IROTH, files)];
 }
 
 const imageFiles: readonly ExportedFile[] = [

@@ -2,7 +2,7 @@
  * The later versions of an application on this machine. Its operator adds each next to the first one, under a name with its hash:
  * `application-HASH.mjs` for `application.mjs`. Hashes are SHA-256 in hex.
  */
-import { readdirSync, writeFileSync } from "node:fs";
+import { closeSync, fchmodSync, fsyncSync, openSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, parse } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesToHex } from "@noble/hashes/utils.js";
@@ -47,7 +47,17 @@ export function addVersion(first: string, file: ApplicationFile): string {
   const hash = bytesToHex(file.hash);
   const path = versionPath(first, hash);
   if (readVersion(first, hash) !== undefined) return path;
-  writeFileSync(`${path}.new`, file.bytes, { flush: true });
+  rmSync(`${path}.new`, { force: true });
+  const copy = openSync(`${path}.new`, "wx");
+  try {
+    // Nodes and gateways of several users may read the first version, so the writer's umask must not shut them out.
+    const mode = statSync(first, { throwIfNoEntry: false })?.mode;
+    if (mode !== undefined) fchmodSync(copy, mode & 0o666);
+    writeFileSync(copy, file.bytes);
+    fsyncSync(copy);
+  } finally {
+    closeSync(copy);
+  }
   renameFileSync(`${path}.new`, path);
   return path;
 }

@@ -1,11 +1,11 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../../../cluster/ops/export/systemd.ts";
 import { runJunoHere } from "../../../cli/juno-here.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
-import { newCluster } from "./exported-cluster.ts";
+import { applicationOf, newCluster } from "./exported-cluster.ts";
 
 const options = {
   dir: "/var/lib/juno",
@@ -44,6 +44,37 @@ test.serial("nodes and the gateway may write to all their folders, and to no oth
   t.deepEqual(writable(unitName), [dir, "/srv/$data", "/mnt/archives"]);
   t.deepEqual(writable(gatewayUnitName), [join(dir, "gateway"), join(dir, "client1")]);
 });
+
+test.serial(
+  "with a strict umask, the gateway's user can still read the genesis and every version of the application",
+  async (t) => {
+    const root = temporaryFolder(t);
+    const dir = join(root, "my ledger");
+    const before = process.umask(0o077);
+    t.teardown(() => void process.umask(before));
+    const juno = async (...args: string[]): Promise<string> => {
+      const { code, stderr } = await runJunoHere([...args, "--dir", dir]);
+      t.is(code, 0, stderr);
+      return stderr;
+    };
+    const chmodSteps = async () => (await juno("export", "systemd", "--out", root)).match(/chmod .*/g) ?? [];
+    await juno("init", "--base-port", "20000", "--application", applicationOf(root, 20_000));
+    await juno("application", "add", applicationOf(root, 21_000));
+    for (const step of await chmodSteps()) execFileSync("sh", ["-c", step]);
+    await juno("application", "add", applicationOf(root, 22_000));
+
+    const rightsOfOthers = (name: string): number => statSync(join(dir, name)).mode & 0o007;
+    t.is(rightsOfOthers("."), 0o001);
+    const open = readdirSync(dir).filter((name) => rightsOfOthers(name) !== 0);
+    t.deepEqual(open.map((name) => name.replace(/[\da-f]{64}/, "HASH")).sort(), [
+      "application-HASH.mjs",
+      "application-HASH.mjs",
+      "application.mjs",
+      "genesis.json",
+    ]);
+    t.deepEqual(await chmodSteps(), []);
+  },
+);
 
 const hasSystemd = spawnSync("systemd-analyze", ["--version"]).status === 0;
 const withSystemd = hasSystemd ? test : test.skip;
