@@ -11,8 +11,11 @@ const stickyBit = 0o1000;
 export function inheritOwner(path: string, replaced?: string): boolean {
   try {
     const owner = ownerFor(path, replaced);
-    const { uid, gid } = lstatSync(path);
-    if (owner !== undefined && (owner.uid !== uid || owner.gid !== gid)) lchownSync(path, owner.uid, owner.gid);
+    const own = lstatSync(path);
+    if (owner === undefined || (owner.uid === own.uid && owner.gid === own.gid)) return true;
+    // A new file has one name. The folder's owner may have made this name a hard link to another user's file.
+    if (!own.isDirectory() && own.nlink > 1) return false;
+    lchownSync(path, owner.uid, owner.gid);
     return true;
   } catch {
     return false;

@@ -20,6 +20,7 @@ import { createStartWatch, lookAtNodes, lookMs } from "../../cluster/ops/launch/
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { createProgress, type Progress } from "../progress.ts";
@@ -54,6 +55,7 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
   const log = join(dir, "up.log");
   using held = new DisposableStack();
   const output = held.adopt(openSync(log, "a", 0o600), closeSync);
+  inheritOwner(log);
   const input = held.adopt(openSync(log, "r"), closeSync);
   const earlierBytes = fstatSync(output).size;
   const args = [junoEntry(), "up", "--dir", dir, ...(gateway === undefined ? ["--no-gateway"] : [])];

@@ -1,5 +1,6 @@
 /** Keeps the lines typed at a prompt in a file that only its owner may read. */
 import { readFileSync, writeFileSync } from "node:fs";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 
 export const historyLinesMax = 1000;
 
@@ -20,6 +21,7 @@ export function readHistory(file: string): string[] {
 export function writeHistory(file: string, lines: readonly string[]): boolean {
   try {
     writeFileSync(file, [...lines].slice(0, historyLinesMax).reverse().join("\n").concat("\n"), { mode: 0o600 });
+    inheritOwner(file);
     return true;
   } catch {
     return false;

@@ -1,6 +1,7 @@
 /** The control socket of a node: each reader gets one JSON document, the node's status, and is disconnected. */
 import { chmod, rm, writeFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
+import { inheritOwner } from "../../ledger/inherit-owner.ts";
 import { bind } from "../../transport/bind.ts";
 import { pathToListenOn, requests, standInFile, usesPipes } from "./control-path.ts";
 import type { Wanted } from "./node-status.ts";
@@ -31,10 +32,16 @@ export async function serveControl(path: string, status: (wanted: Wanted) => Pro
   server.maxConnections = readersMax;
   const own = pathToListenOn(path);
   await bind(server, { scheme: "ipc", path: own });
-  if (!usesPipes) await chmod(own, 0o600);
+  if (!usesPipes) {
+    await chmod(own, 0o600);
+    inheritOwner(own);
+  }
   // A reader may know the folder by another path, or have another TMPDIR.
   if (own === path) await rm(standInFile(path), { force: true });
-  else await writeFile(standInFile(path), own);
+  else {
+    await writeFile(standInFile(path), own);
+    inheritOwner(standInFile(path));
+  }
   const close = async (): Promise<void> => {
     // Another user could take the name of a closed pipe.
     if (usesPipes) await rm(standInFile(path), { force: true }).catch(() => undefined);

@@ -1,10 +1,25 @@
 /** Root runs verbs next to a node and a gateway that have users of their own, as with `juno export systemd`. */
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, chownSync, lstatSync, readdirSync, readFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import ava, { type ExecutionContext } from "ava";
+import { writeHistory } from "../../cli/repl/history-file.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import { openNodeLog } from "../../cluster/ops/launch/node-log.ts";
+import { linkFile } from "../../gateway/replica/history/volume-files.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { applicationOf } from "../cluster/ops/export/exported-cluster.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
@@ -127,6 +142,36 @@ test("the owner of a cluster's folder owns the version of an application that ro
     added.map((name) => lstatSync(join(dir, name)).uid),
     [nodeUser],
   );
+});
+
+test("the logs, the socket and the prompt's history of a cluster that root launches belong to the folders' owners", async (t) => {
+  const { dir, at, client, asRoot, checkOwners } = await siteOf(t);
+  t.teardown(() => runJunoHere(["down", "--dir", dir]));
+  await asRoot("up", "--detach", "--dir", dir);
+  t.deepEqual(
+    readdirSync(dir).filter((name) => lstatSync(at(name)).uid === 0),
+    [],
+  );
+  t.true(writeHistory(at(`${client}/history`), ["ObserveAccounts"]));
+  checkOwners("the history");
+});
+
+test("root gives away no file of its own to which a service has made a link", async (t) => {
+  const root = temporaryFolder(t);
+  const [secret, own] = [join(root, "secret"), join(root, "own")];
+  writeFileSync(secret, "secret", { mode: 0o600 });
+  mkdirSync(own);
+  // A hard link into another file system fails, so the file is copied.
+  const elsewhere = mkdtempSync(join(process.platform === "linux" ? "/dev/shm" : root, "juno-owners-"));
+  t.teardown(() => rmSync(elsewhere, { recursive: true }));
+  for (const folder of [own, elsewhere]) chownSync(folder, gatewayUser, gatewayUser);
+
+  symlinkSync(secret, join(own, "checkpoint"));
+  linkFile(join(own, "checkpoint"), join(elsewhere, "checkpoint"));
+  t.is(lstatSync(join(elsewhere, "checkpoint")).uid, 0);
+  linkSync(secret, join(own, "gateway.log"));
+  openNodeLog(join(own, "gateway.log"), (error) => t.fail(String(error))).close();
+  t.is(lstatSync(secret).uid, 0);
 });
 
 test("a node and a gateway that cannot read their new keys name the owner, and the node counts as no vote", async (t) => {

@@ -1,6 +1,7 @@
 /** Marks a cluster's folder while `juno up` runs it, so that `juno down` finds that process and never signals another one. */
 import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { inheritOwner } from "../../../ledger/inherit-owner.ts";
 import { lockFile } from "../../../ledger/store/lock.ts";
 import { canSignal } from "./stop-signals.ts";
 
@@ -17,6 +18,7 @@ export function lockForLauncher(dir: string, onStopRequest: () => void): Disposa
   if (lock === "held") return undefined;
   const watching = canSignal ? undefined : watchRequests(join(dir, requestsName), onStopRequest);
   writeFileSync(join(dir, "up.pid"), `${process.pid}\n`);
+  inheritOwner(join(dir, "up.pid"));
   return {
     [Symbol.dispose]: () => {
       rmSync(join(dir, "up.pid"), { force: true });

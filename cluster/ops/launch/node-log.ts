@@ -1,5 +1,6 @@
 /** Keeps a node's output in `node.log` next to its configuration, and older output in `node.log.1`. */
 import { closeSync, fstatSync, openSync, renameSync, writeSync } from "node:fs";
+import { inheritOwner } from "../../../ledger/inherit-owner.ts";
 
 type NodeLog = { readonly write: (line: string) => void; readonly close: () => void };
 
@@ -19,6 +20,7 @@ export function openNodeLog(
 
   function open(): number {
     const opened = openSync(path, "a", 0o600);
+    inheritOwner(path);
     bytes = fstatSync(opened).size;
     return opened;
   }

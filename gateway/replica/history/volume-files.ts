@@ -10,6 +10,7 @@ import {
   copyFileSync,
   existsSync,
   linkSync,
+  lstatSync,
   readdirSync,
   readFileSync,
   rmdirSync,
@@ -143,7 +144,8 @@ export function linkFile(from: string, to: string): void {
     linkSync(from, to);
   } catch {
     copyFileSync(from, to, constants.COPYFILE_FICLONE);
-    inheritOwner(to);
+    // A symbolic link may lead to a file that the folder's owner must not read.
+    if (!lstatSync(from).isSymbolicLink()) inheritOwner(to);
   }
 }
 
