@@ -9,16 +9,19 @@ const stickyBit = 0o1000;
 
 /** Applies the rule to a new file or folder. Returns false if this user may not give it away, as only root may. */
 export function inheritOwner(path: string, replaced?: string): boolean {
+  let isRightUser = false;
   try {
     const owner = ownerFor(path, replaced);
     const own = lstatSync(path);
+    isRightUser = owner?.uid === own.uid;
     if (owner === undefined || (owner.uid === own.uid && owner.gid === own.gid)) return true;
     // A new file has one name. The folder's owner may have made this name a hard link to another user's file.
     if (!own.isDirectory() && own.nlink > 1) return false;
     lchownSync(path, owner.uid, owner.gid);
     return true;
   } catch {
-    return false;
+    // `chown -R USER` leaves root's group, which that user cannot give to a file.
+    return isRightUser;
   }
 }
 

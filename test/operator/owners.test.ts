@@ -174,6 +174,14 @@ test("root gives away no file of its own to which a service has made a link", as
   t.is(lstatSync(secret).uid, 0);
 });
 
+test("the gateway's user names a caller, although its files have root's group", async (t) => {
+  const { at } = await siteOf(t);
+  execFileSync("chgrp", ["-R", "0", at("gateway")]);
+  const args = [junoEntry, "gateway", "token", "shop", "--scope", "read", "--config", at("gateway/config.toml")];
+  const { status, stderr } = spawnSync(process.execPath, args, as(gatewayUser));
+  t.is(status, 0, String(stderr));
+});
+
 test("a node and a gateway that cannot read their new keys name the owner, and the node counts as no vote", async (t) => {
   const { dir, at, client, serve } = await siteOf(t);
   const node = serve(nodeUser, "start", "node0");
