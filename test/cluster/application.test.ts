@@ -213,8 +213,8 @@ test("exports carry the module, and nothing starts with another file", async (t)
   const added = (await runJunoHere(["application", "add", fileWith(t, counter("")), "--dir", dir])).stdout.trim();
   const { nodes, gateway } = must(podFiles(layout));
   for (const files of [nodes[0]?.files, gateway]) {
-    t.is(files?.["application.mjs"], readFileSync(example, "utf8"));
-    t.is(files?.[basename(added)], counter(""));
+    t.deepEqual(Buffer.from(files?.["application.mjs"] ?? ""), readFileSync(example));
+    t.deepEqual(Buffer.from(files?.[basename(added)] ?? ""), Buffer.from(counter("")));
     t.regex(files?.["config.toml"] ?? "", /^application = "application.mjs"/m);
   }
   const copy = join(dir, "application.mjs");
