@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { newCluster } from "../cluster/ops/export/exported-cluster.ts";
@@ -21,9 +21,12 @@ test("juno export writes files for each program, and says what comes next", asyn
     if (kind !== "k8s") continue;
     const secrets = join(out, "juno-secrets.json");
     t.is(statSync(secrets).mode & 0o777, 0o600);
-    t.regex(stderr, /kubectl delete -f .*juno-first-start.json\n$/);
+    t.regex(stderr, /kubectl delete -f .*juno-first-start.json && rm( \S.*?node\d\/key\.pem\.unused\S?){4}\n$/);
     // Once the nodes have run, the permits of the export before are gone.
-    for (const { dir: folder } of nodes) rmSync(join(folder, "key.pem.unused"));
+    for (const { dir: folder } of nodes) {
+      rmSync(join(folder, "key.pem.unused"));
+      mkdirSync(join(folder, "data"));
+    }
     const again = await runJunoHere(["export", kind, "--dir", dir, "--out", out]);
     t.regex(again.stderr, /node0, node1, node2, node3 ran before/);
     t.deepEqual(JSON.parse(readFileSync(join(out, "juno-first-start.json"), "utf8")).items, []);
