@@ -34,6 +34,8 @@ export function mailOfPeer(signed: Signed): Post | undefined {
   switch (body.$case) {
     case "nack":
       return { to: "consensus", mail: { kind: "nack", value: body.value } };
+    case "ping":
+      return { to: "consensus", mail: { kind: "ping", value: body.value } };
     case "requestVote":
       return { to: "consensus", mail: { kind: "requestVote", value: body.value } };
     case "syncRequest":

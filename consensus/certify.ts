@@ -5,7 +5,6 @@
 import type { Certificate, NodeId } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
 import { isActive } from "./change.ts";
-import { enterTerm } from "./election.ts";
 import { propose } from "./lead.ts";
 import { commitTo, holds } from "./log.ts";
 import { beginRepeat, isLongStalled } from "./pacing/round-time.ts";
@@ -13,12 +12,13 @@ import { beginPassing } from "./passing.ts";
 import type { Effect, Outgoing, Recipients } from "./protocol.ts";
 import { commitIndexOf, comparePoints, pointOf, type State } from "./state.ts";
 import { hashAt, lastHash, lastIndex } from "./tail.ts";
+import { enterTerm } from "./terms/election.ts";
 import { acknowledgement, commitVote, passCertificate } from "./votes.ts";
 
 /** Q validators have acknowledged a point. */
 export function onReplicated(state: State, certificate: Certificate): Effect[] {
   if (certificate.term < state.term || certificate.index <= commitIndexOf(state)) return [];
-  const effects = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
+  const effects = certificate.term > state.term ? enterTerm(state, { $case: "replication", value: certificate }) : [];
   if (!holds(state, certificate)) {
     const pending = state.pendingReplication;
     if (pending === undefined || comparePoints(certificate, pending) > 0) state.pendingReplication = certificate;
@@ -43,7 +43,7 @@ export function onCommitted(state: State, certificate: Certificate): Effect[] {
   const commitIndex = commitIndexOf(state);
   if (certificate.index < commitIndex) return [];
   if (certificate.index === commitIndex) return conflictsWithCommit(state, certificate);
-  const effects = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
+  const effects = certificate.term > state.term ? enterTerm(state, { $case: "commit", value: certificate }) : [];
   effects.push(...passCertificate(state, "commit", certificate));
   if (holds(state, certificate)) return [...effects, ...commitTo(state, certificate), ...propose(state)];
   const pending = state.pendingCommit;

@@ -8,9 +8,9 @@ import { digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../w
 import { acceptedBytesMax } from "../wire/limits.ts";
 import { type LogIndex, type NodeId, sameBytes, type Term } from "../wire/types.ts";
 import { wireBounds } from "./bounds.ts";
+import { knowsOfMore } from "./catch-up/pauses.ts";
 import { repeatVotesIfDue, retryPending } from "./certify.ts";
 import { changeBefore } from "./change.ts";
-import { enterTerm } from "./election.ts";
 import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
 import { mustDeferVote } from "./pacing/backlog.ts";
 import { unmarkRelayed } from "./pacing/command-pool.ts";
@@ -29,8 +29,9 @@ import {
   type State,
 } from "./state.ts";
 import { bytesOf, hashAt, lastHash, lastIndex, partsBetween, slice } from "./tail.ts";
-import { giveUpTerm } from "./timeouts.ts";
-import { knowsOfMore, restartTimer } from "./timers.ts";
+import { enterTerm } from "./terms/election.ts";
+import { giveUpTerm } from "./terms/timeouts.ts";
+import { restartTimer } from "./terms/timers.ts";
 import { acknowledgement } from "./votes.ts";
 
 export function onAppendEntries(state: State, header: AppendHeader, entries: Entries, frame: Uint8Array): Effect[] {
@@ -39,7 +40,7 @@ export function onAppendEntries(state: State, header: AppendHeader, entries: Ent
   const effects: Effect[] = [];
   if (term > state.term) {
     if (proof === undefined) return [nack(state, leader)];
-    effects.push(...enterTerm(state, term, undefined));
+    effects.push(...enterTerm(state, { $case: "election", value: proof }));
   }
   if (state.role.kind === "leader") return effects;
   const isNew = state.role.kind === "candidate" || state.role.leader === undefined;

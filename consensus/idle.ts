@@ -1,9 +1,11 @@
 /** Tells the host how long it may sleep. It delivers the ticks of that time later, before any other event. */
+
+import { knowsOfMore } from "./catch-up/pauses.ts";
 import { isActive } from "./change.ts";
 import { behind } from "./followers.ts";
 import { applierIsBehind } from "./pacing/backlog.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { knowsOfMore } from "./timers.ts";
+import { mayPing } from "./terms/pings.ts";
 
 /** The number of ticks from now on that certainly have no effect, unless another event comes first. */
 export function idleTicks(state: State): number {
@@ -22,6 +24,6 @@ function hasWork(state: State): boolean {
   return hasUncommittedWork(state) || isFetching || state.heldQuestions.size > 0 || applierIsBehind(state.backlog);
 }
 
-function isTermInDoubt({ backoff, timeouts, term }: State): boolean {
-  return backoff > 0 || timeouts.values().some((timeout) => timeout.term > term);
+function isTermInDoubt(state: State): boolean {
+  return state.backoff > 0 || state.timeouts.size > 0 || mayPing(state);
 }

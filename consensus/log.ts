@@ -17,7 +17,7 @@ import { endRound } from "./pacing/round-time.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
-import { resetTimeouts } from "./timers.ts";
+import { resetTimeouts } from "./terms/timers.ts";
 import { markUsed } from "./used-requests.ts";
 
 /** Computes the hash chain of entries that follow (prevIndex, prevHash). */

@@ -5,6 +5,7 @@
 import type { InForce } from "../wire/configuration.ts";
 import type { Write } from "../wire/durable.ts";
 import type { Entries, Segment } from "../wire/entries.ts";
+import type { Greeting } from "../wire/greeting.ts";
 import type {
   AppendEntries,
   Body,
@@ -14,6 +15,7 @@ import type {
   LogIndex,
   Nack,
   NodeId,
+  Ping,
   RequestId,
   RequestVote,
   RequestVoteResponse,
@@ -49,6 +51,7 @@ export type Event =
   | { readonly kind: "invalidAppend"; readonly leader: NodeId; readonly term: Term; readonly frame: Uint8Array }
   | { readonly kind: "nack"; readonly value: Nack }
   | { readonly kind: "timeout"; readonly value: Timeout; readonly signature: Signature }
+  | { readonly kind: "ping"; readonly value: Ping }
   | { readonly kind: "requestVote"; readonly value: RequestVote }
   | { readonly kind: "requestVoteResponse"; readonly value: RequestVoteResponse; readonly signature: Signature }
   | { readonly kind: "syncRequest"; readonly value: SyncRequest }
@@ -57,8 +60,8 @@ export type Event =
   | { readonly kind: "answerArriving"; readonly node: NodeId; readonly index: LogIndex }
   /** This node has sent a valid message of a later configuration: this one has missed a change. */
   | { readonly kind: "laterConfiguration"; readonly node: NodeId }
-  /** This node has connected, and votes through the leader from so many validators on. */
-  | { readonly kind: "greeted"; readonly node: NodeId; readonly throughLeaderFrom: number }
+  /** This node has connected. */
+  | ({ readonly kind: "greeted"; readonly node: NodeId } & Greeting)
   /** The last connection from this node has closed. */
   | { readonly kind: "disconnected"; readonly node: NodeId }
   /** This node's address has refused a connection: nothing listens there. */

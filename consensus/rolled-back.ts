@@ -3,7 +3,7 @@
  * process has its key. Everything that a node signs is durable first, so certificates with its signature never go
  * beyond its state. Source: docs/internals/consensus.md, Restart.
  */
-import type { Certificate, ElectionProof, Endorsement } from "../wire/types.ts";
+import type { Certificate, ElectionProof, Endorsement, TermProof } from "../wire/types.ts";
 import type { Event } from "./protocol.ts";
 import { comparePoints, pointOf, type State } from "./state.ts";
 
@@ -38,6 +38,8 @@ export function forgottenIn(state: State, event: Event): Forgotten | undefined {
         ? forgottenCommitVote(state, end.value)
         : forgottenAcknowledgement(state, end.value);
     }
+    case "ping":
+      return event.value.proof && forgottenInProof(state, event.value.proof);
     // A leader may have passed these on, with a vote from before this node's restart.
     case "replicated":
       return forgottenAcknowledgement(state, event.certificate);
@@ -46,6 +48,13 @@ export function forgottenIn(state: State, event: Event): Forgotten | undefined {
     default:
       return undefined;
   }
+}
+
+/** A TO promises nothing, so a node need not remember it. */
+function forgottenInProof(state: State, { $case, value }: TermProof): Forgotten | undefined {
+  if ($case === "timeout") return undefined;
+  if ($case === "election") return forgottenVote(state, value);
+  return $case === "commit" ? forgottenCommitVote(state, value) : forgottenAcknowledgement(state, value);
 }
 
 function forgottenVote(state: State, proof: ElectionProof): Forgotten | undefined {

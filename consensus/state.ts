@@ -3,6 +3,7 @@ import { type ChainRows, type Hash, rowChainer } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { committedPoint, type Durable, type Vote } from "../wire/durable.ts";
 import { type Allocate, lastOf, type Segment } from "../wire/entries.ts";
+import type { Greeting } from "../wire/greeting.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
   type Certificate,
@@ -16,6 +17,7 @@ import {
   type SyncRequest,
   sameBytes,
   type Term,
+  type TermProof,
   type TimeoutCertificate,
 } from "../wire/types.ts";
 import type { Bounds } from "./bounds.ts";
@@ -27,9 +29,9 @@ import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
 import { createRounds, type Rounds } from "./pacing/round-time.ts";
 import type { Passing } from "./passing.ts";
-import { createRollCall, type RollCall } from "./roll-call.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
-import { restartTimer } from "./timers.ts";
+import type { Contact } from "./terms/pings.ts";
+import { restartTimer } from "./terms/timers.ts";
 
 /** Times are in ticks of the node's clock. */
 export type Config = {
@@ -43,7 +45,7 @@ export type Config = {
   readonly electionTimeoutTicksMax: number;
   /** After a start, how long a node that all validators have greeted waits for a leader. Default: its election timeout. */
   readonly firstLeaderTicks?: number;
-  /** How much later each further rank may become a candidate. */
+  /** How long a candidate waits for each lower rank, if it hears none of them. */
   readonly candidateDelayTicks: number;
   /** Upper limit of the allowance for late commands (suspicion.ts). */
   readonly fairnessTimeoutTicks: number;
@@ -155,14 +157,9 @@ export type State = {
   /** Terms that have ended since the node started: by a planned hand-over, or because a leader or an election failed. */
   readonly endedTerms: { planned: number; failed: number };
   readonly tail: Tail;
-  /** The newest TO of each node. */
-  readonly timeouts: Map<NodeId, { readonly term: Term; readonly signature: Signature; readonly tick: number }>;
-  /** The last TO of each node for a lower term than its newest: an answer to this node's own TO. */
-  readonly answers: Map<NodeId, { readonly term: Term; readonly signature: Signature }>;
-  /** When this node last answered a TO, by `answerKey`. */
-  readonly answeredTick: Map<string, number>;
-  /** For each peer, the highest term of its TOs that were due an answer. */
-  readonly highestAsked: Map<NodeId, Term>;
+  /** Each node's TO for the next term, and when it last came. */
+  readonly timeouts: Map<NodeId, { readonly signature: Signature; readonly tick: number }>;
+  readonly contacts: Map<NodeId, Contact>;
   /** Requests of candidates whose rank is not due yet. */
   readonly heldVotes: Map<NodeId, RequestVote>;
   /** The tick until which each peer has used up its share of long answers. */
@@ -182,12 +179,16 @@ export type State = {
   displaced: readonly Segment[];
   role: Role;
   enteredTick: number;
+  /** The certificate by which this node entered its term. It is stored, and shown to peers that are behind. */
+  termProof: TermProof | undefined;
+  /** A candidate needs this. A restart loses it on purpose: a leader could otherwise win its own term again, with a shorter log. */
   timeoutCertificate: TimeoutCertificate | undefined;
-  /** The rank of the candidate whose request brought this node into the term; 0 if none did. */
-  enteredByRank: number;
-  rollCall: RollCall;
-  /** The highest term this node has asked for, until that request is forgotten. */
-  askedTerm: Term;
+  /** When this node last asked for the next term, until that request is forgotten. */
+  askedTick: number | undefined;
+  /** From this tick on, this node pings all validators; infinity while it is content with its leader. */
+  seeksFromTick: number;
+  /** Since when this node has links to a quorum; undefined while it knows of fewer. */
+  hubTick: number | undefined;
   deadlineTick: number;
   /** The end of `firstLeaderTicks`; 0 until that wait begins. */
   firstLeaderTick: number;
@@ -195,15 +196,15 @@ export type State = {
   restartedTick: number;
   /** How often the timer has fired since the last progress; at least 1 once a term has failed. */
   backoff: number;
-  /** Terms entered since the backoff began; each doubles the timeouts. */
+  /** Terms entered since the backoff began; each lengthens the timeouts. */
   failedTerms: number;
   /** True if the term before this one ended because commands were late. */
   isAfterHandOver: boolean;
   /** Bytes that were committed lately (pacing/link-window.ts). */
   carriedBytes: number;
   readonly rounds: Rounds;
-  /** The `throughLeaderFrom` of each connected peer. */
-  greetings: ReadonlyMap<NodeId, number>;
+  /** What each peer has announced, while it is connected. */
+  greetings: ReadonlyMap<NodeId, Greeting>;
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
@@ -238,9 +239,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     endedTerms,
     tail: createTail(committed.index, committed.hash, durable.tail),
     timeouts: new Map(),
-    answers: new Map(),
-    answeredTick: new Map(),
-    highestAsked: new Map(),
+    contacts: new Map(),
     heldVotes: new Map(),
     servedTick: new Map(),
     tick,
@@ -254,10 +253,11 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     displaced: durable.displaced,
     role: followerOf(undefined, undefined),
     enteredTick: tick,
+    termProof: durable.termProof?.value.term === durable.term ? durable.termProof : undefined,
     timeoutCertificate: undefined,
-    enteredByRank: 0,
-    rollCall: createRollCall(),
-    askedTerm: durable.term,
+    askedTick: undefined,
+    seeksFromTick: Number.POSITIVE_INFINITY,
+    hubTick: undefined,
     deadlineTick: 0,
     firstLeaderTick: 0,
     restartedTick: 0,

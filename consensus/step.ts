@@ -26,18 +26,11 @@
  */
 
 import type { Entries } from "../wire/entries.ts";
+import { noGreeting } from "../wire/greeting.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatFor, repeatVotesIfDue } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
-import {
-  awaitsTurn,
-  candidacyIfDue,
-  decideHeldVotes,
-  onRequestVote,
-  onRequestVoteResponse,
-  repeatCandidacy,
-} from "./election.ts";
 import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
@@ -49,7 +42,15 @@ import { measureRoundWork } from "./pacing/round-work.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { countWork, watchLeader } from "./suspicion.ts";
+import {
+  candidacyIfDue,
+  decideHeldVotes,
+  onRequestVote,
+  onRequestVoteResponse,
+  repeatCandidacy,
+} from "./terms/election.ts";
+import { pingIfDue, updateHub, updateSeeking } from "./terms/pings.ts";
+import { countWork, watchLeader } from "./terms/suspicion.ts";
 import {
   awaitFirstLeader,
   forgetOldTimeouts,
@@ -58,12 +59,14 @@ import {
   joinOthers,
   onDisconnected,
   onGreeted,
+  onPing,
   onRefused,
   onStopping,
   onTimeout,
   onTimerFired,
-} from "./timeouts.ts";
-import { pauseTimer, restartTimer } from "./timers.ts";
+  repeatTimeout,
+} from "./terms/timeouts.ts";
+import { pauseTimer, restartTimer } from "./terms/timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
 export function step(state: State, event: Event): Effect[] {
@@ -81,9 +84,9 @@ export function step(state: State, event: Event): Effect[] {
 }
 
 function react(state: State, event: Event): Effect[] {
-  if (event.kind === "greeted") state.greetings = new Map(state.greetings).set(event.node, event.throughLeaderFrom);
+  if (event.kind === "greeted") state.greetings = new Map(state.greetings).set(event.node, event);
   // It may come back as another version.
-  if (event.kind === "disconnected") state.greetings = new Map(state.greetings).set(event.node, 0);
+  if (event.kind === "disconnected") state.greetings = new Map(state.greetings).set(event.node, noGreeting);
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
@@ -98,6 +101,8 @@ function react(state: State, event: Event): Effect[] {
       return onNack(state, event.value);
     case "timeout":
       return onTimeout(state, event.value, event.signature);
+    case "ping":
+      return onPing(state, event.value);
     case "requestVote":
       return onRequestVote(state, event.value);
     case "requestVoteResponse":
@@ -138,6 +143,8 @@ function onTick(state: State, lag: number): Effect[] {
   timeRound(state);
   measureRoundWork(state, lag);
   forgetOldTimeouts(state);
+  updateSeeking(state);
+  updateHub(state);
   const effects = [...decideHeldVotes(state), ...candidacyIfDue(state), ...repeatCandidacy(state)];
   const heartbeat = heartbeatIfDue(state);
   if (heartbeat.length > 0) {
@@ -156,9 +163,9 @@ function onTick(state: State, lag: number): Effect[] {
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
-  const isTimedOut = state.tick >= state.deadlineTick && !awaitsTurn(state);
+  const isTimedOut = state.tick >= state.deadlineTick;
   if (isTimedOut || isLeaderGone(state) || isFirstLeaderMissing(state)) effects.push(...onTimerFired(state));
-  return [...effects, ...watchLeader(state, lag), ...joinOthers(state)];
+  return [...effects, ...watchLeader(state, lag), ...joinOthers(state), ...repeatTimeout(state), ...pingIfDue(state)];
 }
 
 function onCommands(state: State, entries: Entries): Effect[] {

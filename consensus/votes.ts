@@ -66,7 +66,7 @@ export function exchangesCertificates(state: State, peer: NodeId): boolean {
 }
 
 function votesThroughLeader({ config, greetings, validators }: State, node: NodeId): boolean {
-  const from = (node === config.self ? config.throughLeaderFrom : greetings.get(node)) ?? 0;
+  const from = (node === config.self ? config.throughLeaderFrom : greetings.get(node)?.throughLeaderFrom) ?? 0;
   return isThroughLeader(from, validators.length);
 }
 

@@ -57,6 +57,8 @@ const commands = field("bytes", commandsPerMessageMax);
 const results = message(shape(uint64, uint64, bytes), commandsPerMessageMax);
 const configurationProofs = message(shape(bytes, message(shape(uint64, bytes)), certificate), proofsPerMessageMax);
 const vote = shape(uint64, uint32, uint64, bytes);
+const termProofs = [timeoutCertificate, electionProof, certificate, certificate];
+const ping = shape(uint64, uint32, uint32, bool, bool, bool, ...termProofs);
 
 /** The shape of `Envelope`. */
 export const envelopeShape: Shape = shape(bytes, bytes);
@@ -87,6 +89,7 @@ export const signedShape: Shape = {
     30: message(shape(uint32, uint64, uint32, bytes)), // SnapshotResponse
     31: message(shape(uint32, uint32, uint64, uint32)), // LogRequest
     32: message(shape(uint32, uint64, bytes, entries, certificate, uint64)), // LogResponse
+    33: message({ ...ping, oneofFrom: 7 }), // Ping
   }),
 };
 

@@ -13,6 +13,7 @@ import type {
   Endorsement,
   NodeId,
   SyncResponse,
+  TermProof,
   TimeoutCertificate,
 } from "./types.ts";
 
@@ -22,6 +23,12 @@ export type Proof =
   | { readonly kind: "commit"; readonly certificate: Certificate }
   | { readonly kind: "timeout"; readonly certificate: TimeoutCertificate }
   | { readonly kind: "election"; readonly certificate: ElectionProof };
+
+/** The certificate in a ping, as those of other messages are checked. */
+export function proofOf({ $case, value }: TermProof): Proof {
+  if ($case === "timeout") return { kind: $case, certificate: value };
+  return $case === "election" ? { kind: $case, certificate: value } : { kind: $case, certificate: value };
+}
 
 /** The message that `node` signed, if its signature in `proof` is valid. */
 export function statementOf(proof: Proof, node: NodeId): Body {

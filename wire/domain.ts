@@ -21,6 +21,7 @@ export const domainOf: { readonly [Case in BodyCase]: string } = {
   nack: "juno/nack",
   commitVote: "juno/cv",
   timeout: "juno/to",
+  ping: "juno/ping",
   requestVote: "juno/rv",
   requestVoteResponse: "juno/rvr",
   syncRequest: "juno/sync?",
@@ -47,6 +48,7 @@ export function isOfConfiguration(kind: BodyCase): boolean {
     case "nack":
     case "commitVote":
     case "timeout":
+    case "ping":
     case "requestVote":
     case "requestVoteResponse":
       return true;

@@ -4,7 +4,7 @@
  */
 import type { InForce } from "./configuration.ts";
 import type { Segment } from "./entries.ts";
-import type { Certificate, ConfigurationProof, Digest, LogIndex, NodeId, Point, Term } from "./types.ts";
+import type { Certificate, ConfigurationProof, Digest, LogIndex, NodeId, Point, Term, TermProof } from "./types.ts";
 
 /** The node's only vote in a term: for whom, and at which lock of the candidate. */
 export type Vote = { readonly term: Term; readonly candidate: NodeId; readonly lock: Point };
@@ -25,6 +25,8 @@ export type ChainPoint = { readonly index: LogIndex; readonly hash: Digest };
 /** One change of durable state. Its parts take effect together, in the order of this list. */
 export type Write = {
   readonly term?: Term;
+  /** The certificate by which the node has entered `term`. */
+  readonly termProof?: TermProof;
   readonly vote?: Vote;
   /** The newest replication certificate this node holds. */
   readonly lock?: Certificate;
@@ -58,6 +60,8 @@ export type Write = {
 /** Durable state as a node reads it when it starts. */
 export type Durable = InForce & {
   readonly term: Term;
+  /** It counts only if it names `term`: older versions enter terms without replacing it. */
+  readonly termProof?: TermProof | undefined;
   readonly vote: Vote | undefined;
   readonly lock: Certificate | undefined;
   readonly acknowledged: Acknowledged | undefined;

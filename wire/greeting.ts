@@ -6,13 +6,25 @@
  * It is a SYNC request that nodes of every version ignore: for the highest possible index, and a lock at the genesis.
  * The hash of that lock holds the id of the greeted node and, before it, one byte that says whether the dialer wants
  * hints (hints.ts). The byte before that is the number of validators from which on the dialer votes through the leader, or 0.
+ * The byte before that one is 1 if the dialer reads pings.
  */
 import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
+
+/** What a peer announces to consensus. */
+export type Greeting = {
+  /** The number of validators from which on it votes through the leader; 0 if it never does. */
+  readonly throughLeaderFrom: number;
+  readonly readsPings: boolean;
+};
+
+/** Stands for a peer that has not greeted, or whose connections have closed. */
+export const noGreeting: Greeting = { throughLeaderFrom: 0, readsPings: false };
 
 const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
 export function greetingOf(node: NodeId, to: NodeId, wantsHints = false, throughLeaderFrom = 0): Body {
   const hash = new Uint8Array(32) as Digest;
+  hash[25] = 1;
   hash[26] = throughLeaderFrom;
   hash[27] = wantsHints ? 1 : 0;
   new DataView(hash.buffer).setUint32(28, to);
@@ -32,7 +44,7 @@ export function asksForHints({ $case, value }: Body): boolean {
   return $case === "syncRequest" && value.want?.hash[27] === 1;
 }
 
-/** The number of validators from which on a greeting's sender votes through the leader; 0 if it never does. */
-export function throughLeaderFromIn({ $case, value }: Body): number {
-  return $case === "syncRequest" ? (value.want?.hash[26] ?? 0) : 0;
+export function greetingIn({ $case, value }: Body): Greeting {
+  const hash = $case === "syncRequest" ? value.want?.hash : undefined;
+  return { throughLeaderFrom: hash?.[26] ?? 0, readsPings: hash?.[25] === 1 };
 }

@@ -8,6 +8,7 @@ import type {
   ElectionProof,
   Endorsement,
   LogResponse,
+  Ping,
   TimeoutCertificate,
 } from "./types.ts";
 
@@ -70,6 +71,8 @@ function flawOfControl(body: Body): string | undefined {
       return isDigest(body.value.lastHash) ? undefined : "digest is not 32 bytes";
     case "timeout":
       return body.value.term < 1 ? "term is not positive" : undefined;
+    case "ping":
+      return flawOfPing(body.value);
     case "requestVote": {
       const { term, lock, timeout } = body.value;
       if (term < 1) return "term is not positive";
@@ -92,6 +95,13 @@ function flawOfControl(body: Body): string | undefined {
     default:
       return undefined;
   }
+}
+
+function flawOfPing({ term, proof }: Ping): string | undefined {
+  if (proof === undefined) return undefined;
+  if (proof.value.term !== term || term < 1) return "proof of another term";
+  if (proof.$case === "timeout") return flawOfEndorsements(proof.value.endorsements);
+  return proof.$case === "election" ? flawOfProof(proof.value) : flawOfCertificate(proof.value);
 }
 
 /** Without entries it only says how far the node has committed. */

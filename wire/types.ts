@@ -31,6 +31,7 @@ type BrandOfField = {
   leader: NodeId;
   candidate: NodeId;
   voter: NodeId;
+  to: NodeId;
   client: ClientId;
   request: RequestId;
   hash: Digest;
@@ -59,6 +60,9 @@ export type AppendEntries = Branded<proto.AppendEntries>;
 export type PointVote = Branded<proto.AppendEntriesResponse | proto.CommitVote>;
 export type Nack = Branded<proto.Nack>;
 export type Timeout = Branded<proto.Timeout>;
+export type Ping = Branded<proto.Ping>;
+/** A certificate of any kind. It proves that its term has begun. */
+export type TermProof = NonNullable<Ping["proof"]>;
 export type RequestVote = Branded<proto.RequestVote>;
 export type RequestVoteResponse = Branded<proto.RequestVoteResponse>;
 export type SyncRequest = Branded<proto.SyncRequest>;

@@ -5,7 +5,7 @@
 
 import { mayCommand } from "../../consensus/change.ts";
 import type { Carried } from "../../wire/carried.ts";
-import { type Proof, passedCertificateIn, statementBytes } from "../../wire/certificate.ts";
+import { type Proof, passedCertificateIn, proofOf, statementBytes } from "../../wire/certificate.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { isConfigurationCommand } from "../../wire/configuration.ts";
 import { isOfConfiguration, signedByClient } from "../../wire/domain.ts";
@@ -229,6 +229,8 @@ function certificatesOf({ body }: Opened): Proof[] {
   switch (body.$case) {
     case "appendEntries":
       return body.value.proof === undefined ? [] : [{ kind: "election", certificate: body.value.proof }];
+    case "ping":
+      return body.value.proof === undefined ? [] : [proofOf(body.value.proof)];
     case "requestVote": {
       const { timeout } = body.value;
       return [

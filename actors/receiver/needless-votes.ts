@@ -61,6 +61,9 @@ export function isLate(known: KnownVotes, { opened, commands, malformedCommands 
         signer !== leader || (malformedCommands === 0 && body.value.prevIndex + rowCount(commands) < committedUpTo)
       );
     }
+    case "ping":
+      // Only answers carry a proof, and their sender's regular pings say the rest.
+      return body.value.proof !== undefined && body.value.term <= term;
     case "requestVote":
       return body.value.term < term || (body.value.term === term && leader !== undefined);
     case "requestVoteResponse":

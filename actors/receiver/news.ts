@@ -19,14 +19,14 @@ export function reachNews({ peers, members }: State): readonly Post[] {
   return [{ to: "consensus", mail: { kind: "reachedBy", nodes } }];
 }
 
-/** Tells consensus which peers have connected, and how they vote. */
+/** Tells consensus which peers have connected, and what they have announced. */
 export function greetingNews({ peers: { greetings } }: State): readonly Post[] {
   if (greetings.size === 0) return [];
   const greeted = [...greetings];
   greetings.clear();
-  return greeted.map(([node, throughLeaderFrom]) => ({
+  return greeted.map(([node, greeting]) => ({
     to: "consensus",
-    mail: { kind: "greeted", node, throughLeaderFrom },
+    mail: { kind: "greeted", node, ...greeting },
   }));
 }
 

@@ -5,7 +5,7 @@
  * cannot be replayed that way (wire/greeting.ts). So connections with a greeting are counted apart from those
  * without, which are of nodes of version 0.1 or of impostors: an impostor never uses up the account of the real node.
  */
-import { asksForHints, greetedBy, throughLeaderFromIn } from "../../wire/greeting.ts";
+import { asksForHints, type Greeting, greetedBy, greetingIn, noGreeting } from "../../wire/greeting.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { type Account, type Accounts, accountOf, peerAccountId } from "./accounts.ts";
 import type { Admitted } from "./admission.ts";
@@ -27,8 +27,7 @@ export type Peer = {
   held: boolean;
   /** The cost of its votes and dropped messages that neither certificates nor time have paid for. */
   noise: number;
-  /** As in its last greeting. */
-  throughLeaderFrom: number;
+  lastGreeting: Greeting;
 };
 
 export type Peers = {
@@ -43,8 +42,8 @@ export type Peers = {
   readonly wantHints: Set<NodeId>;
   /** Peers for which that has changed, until the sender knows it. */
   readonly hintsChanged: Set<NodeId>;
-  /** The `throughLeaderFrom` of each peer that has greeted, until consensus knows it. */
-  readonly greetings: Map<NodeId, number>;
+  /** What each peer has announced, until consensus knows it. */
+  readonly greetings: Map<NodeId, Greeting>;
   /** A connection was identified or has ended since consensus last heard who reaches this node. */
   isReachChanged: boolean;
   /** The time since the last certificate. */
@@ -77,15 +76,19 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
     return { ok: false, reason: "a message of another node than before" };
   const greeted = greetedBy(opened.body);
   if (greeted !== undefined && greeted !== peers.self) return { ok: false, reason: "a greeting to another node" };
+  if (opened.body.$case === "ping" && opened.body.value.to !== peers.self)
+    return { ok: false, reason: "a ping to another node" };
   if (known !== undefined && (greeted === undefined || known.greeted)) return { ok: true, value: known };
   if (!isValid()) return { ok: false, reason: forged };
   const peer = join(peers, connection, opened.signer as NodeId, greeted !== undefined);
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
-  const throughLeaderFrom = throughLeaderFromIn(opened.body);
+  const greeting = greetingIn(opened.body);
+  const { throughLeaderFrom, readsPings } = peer.lastGreeting;
+  const hasChanged = greeting.throughLeaderFrom !== throughLeaderFrom || greeting.readsPings !== readsPings;
   // A dialer also opens a second connection just to test the network.
-  if (peer.greeted && (peer.connections.size === 1 || throughLeaderFrom !== peer.throughLeaderFrom)) {
-    peer.throughLeaderFrom = throughLeaderFrom;
-    peers.greetings.set(peer.node, throughLeaderFrom);
+  if (peer.greeted && (peer.connections.size === 1 || hasChanged)) {
+    peer.lastGreeting = greeting;
+    peers.greetings.set(peer.node, greeting);
   }
   return { ok: true, value: peer };
 }
@@ -114,7 +117,7 @@ function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
     waitingBytes: 0,
     held: false,
     noise: 0,
-    throughLeaderFrom: 0,
+    lastGreeting: noGreeting,
   };
 }
 

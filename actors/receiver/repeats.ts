@@ -18,7 +18,14 @@ export type Repeats = {
 type Ration = { left: number; newest: PeerArrival | undefined };
 
 /** Consensus needs few of these: its heartbeat or its own requests limit how many it handles. */
-const rationed: ReadonlySet<string> = new Set(["timeout", "requestVote", "requestVoteResponse", "nack", "syncRequest"]);
+const rationed: ReadonlySet<string> = new Set([
+  "timeout",
+  "ping",
+  "requestVote",
+  "requestVoteResponse",
+  "nack",
+  "syncRequest",
+]);
 /**
  * The most messages of one kind in a row: enough for a candidate that learns of higher locks, or a node that answers
  * several others.

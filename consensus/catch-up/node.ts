@@ -12,7 +12,7 @@ import { appliedIndexOf } from "../pacing/backlog.ts";
 import type { Learned } from "../protocol.ts";
 import { type State as Core, commitIndexOf, leaderOf } from "../state.ts";
 import { lastIndex } from "../tail.ts";
-import { seesProgress } from "../timers.ts";
+import { seesProgress } from "../terms/timers.ts";
 import { type CatchUp, catchUp, createCatchUp, sessionOf } from "./catch-up.ts";
 import { nearEntriesMax } from "./limits.ts";
 import {

@@ -33,9 +33,10 @@ export type Sync = {
   leaderTick: number;
   /** True from a commit that others have made while this node heard no leader, until it hears one. */
   isCutOff: boolean;
-  /** The peer that last answered with committed entries, and whether it was asked again since. */
+  /** The peer that last answered with committed entries, how often in a row, and whether it gets the next request. */
   source: NodeId | undefined;
-  hasAskedSource: boolean;
+  answersInRow: number;
+  isSourceNext: boolean;
   /** Parts of an answer that has not reached its certificate. */
   gathered: Gathered | undefined;
 };
@@ -60,7 +61,8 @@ export function createSync(tick: number, commitIndex: LogIndex): Sync {
     leaderTick: tick,
     isCutOff: false,
     source: undefined,
-    hasAskedSource: false,
+    answersInRow: 0,
+    isSourceNext: false,
     gathered: undefined,
   };
 }

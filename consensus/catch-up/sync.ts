@@ -8,7 +8,6 @@ import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import type { Certificate, LogIndex, NodeId, Point, SyncRequest, Term } from "../../wire/types.ts";
 import { conflictsWithCommit, retryPending } from "../certify.ts";
 import { isActive } from "../change.ts";
-import { enterTerm, lockSoughtFrom, raiseLock } from "../election.ts";
 import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
 import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
@@ -17,9 +16,10 @@ import type { Effect, Learned, SyncHeader } from "../protocol.ts";
 import { contradictedLeader } from "../shown-lies.ts";
 import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
 import { lastIndex } from "../tail.ts";
-import { hearsNoLeader, mayAsk } from "../timers.ts";
+import { enterTerm, lockSoughtFrom, raiseLock } from "../terms/election.ts";
 import { exchangesCertificates } from "../votes.ts";
 import { collect } from "./gather.ts";
+import { hearsNoLeader, mayAsk } from "./pauses.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -29,6 +29,9 @@ const silentTimeoutsMin = 2;
 
 /** Failures that a useful answer cancels: its own request, and an earlier one. */
 const failuresForgiven = 2;
+
+/** After so many answers of one peer, the next request goes to another: a source may answer just often enough to keep this node behind. */
+const answersInRowMax = 4;
 
 /** The highest index up to which others have certainly or probably committed the log. */
 export function knownIndex({ tail, pendingCommit, sync }: State): number {
@@ -107,11 +110,11 @@ function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
  */
 function nextPeer({ sync, config }: State, nodes: readonly NodeId[]): NodeId | undefined {
   const { source, isCutOff, fetchFailures } = sync;
-  if (source !== undefined && !sync.hasAskedSource && (isCutOff || fetchFailures > 0)) {
-    sync.hasAskedSource = true;
+  if (source !== undefined && sync.isSourceNext && (isCutOff || fetchFailures > 0)) {
+    sync.isSourceNext = false;
     return source;
   }
-  if (isCutOff) sync.hasAskedSource = false;
+  if (isCutOff) sync.isSourceNext = true;
   const others = nodes.filter((node) => node !== config.self);
   return others.length > 1 ? others[sync.fetchAttempts++ % others.length] : others[0];
 }
@@ -167,8 +170,9 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
   sync.gathered = undefined;
   if (sync.askedFrom <= endIndex) sync.askedNode = undefined;
   if (end.$case !== "commit") return adoptLocked(state, certificate, fresh);
+  sync.answersInRow = sync.source === header.node ? sync.answersInRow + 1 : 1;
   sync.source = header.node;
-  sync.hasAskedSource = false;
+  sync.isSourceNext = sync.answersInRow % answersInRowMax !== 0;
   return adoptCommitted(state, certificate, fresh);
 }
 
@@ -198,7 +202,8 @@ export function onLearned(state: State, { segments, certificate, isFar }: Learne
 }
 
 function adoptCommitted(state: State, certificate: Certificate, fresh: readonly Segment[]): Effect[] {
-  const effects: Effect[] = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
+  const effects: Effect[] =
+    certificate.term > state.term ? enterTerm(state, { $case: "commit", value: certificate }) : [];
   // Known entries may end below the acknowledged index: they take nothing back.
   const from = firstNew(state, fresh) ?? ((certificate.index + 1) as LogIndex);
   const takenBack = from <= Math.min(certificate.index, state.acknowledged, lastIndex(state.tail));
@@ -227,8 +232,9 @@ function adoptCommitted(state: State, certificate: Certificate, fresh: readonly 
 
 /** A node that is cut off cannot know whether an answer was the last. Usually it was, so silence counts as no failure here. */
 function askSourceForMore(state: State): Effect[] {
-  const { isCutOff, source, pausedUntil } = state.sync;
+  const { isCutOff, source, isSourceNext, pausedUntil } = state.sync;
   if (!isCutOff || source === undefined || state.tick < pausedUntil) return [];
+  if (!isSourceNext) return askOneOf(state, state.validators);
   return ask(state, source, (commitIndexOf(state) + 1) as LogIndex, undefined);
 }
 

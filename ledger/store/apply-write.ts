@@ -21,6 +21,7 @@ import type { KeptCertificates } from "./kept-certificates.ts";
 import type { LogRows } from "./log-rows.ts";
 import { raiseFormat } from "./schema.ts";
 import type { State } from "./state-row.ts";
+import { writeTermProof } from "./term-proof-row.ts";
 
 export type Tables = {
   readonly db: Database;
@@ -43,6 +44,7 @@ export function applyWrite(tables: Tables, before: State, write: Write): State {
     assert(write.term >= state.term, `term ${write.term} after ${state.term}`);
     state = { ...state, term: write.term };
   }
+  if (write.termProof !== undefined) writeTermProof(db, write.termProof);
   if (write.vote !== undefined) state = { ...state, vote: voteAfter(state.vote, write.vote) };
   if (write.lock !== undefined) state = { ...state, lock: lockAfter(state.lock, write.lock) };
   if (write.displaced !== undefined) state = { ...state, displaced: replaceDisplaced(db, write.displaced) };

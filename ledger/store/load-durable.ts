@@ -7,6 +7,7 @@ import { type CheckOptions, checkStore } from "./check-store.ts";
 import { inForceAt } from "./configuration-rows.ts";
 import { sliced } from "./log-rows.ts";
 import { segmentOf } from "./segment-row.ts";
+import { readTermProof } from "./term-proof-row.ts";
 
 /** `uncheckedUpTo` is the last entry that the check has left out; 0 if it has covered the whole file. */
 export type Loaded = { readonly durable: Durable; readonly uncheckedUpTo: number };
@@ -40,6 +41,18 @@ function checkedDurable(options: CheckOptions): Checked<Loaded> {
   const { term, vote, lock, acknowledged } = state;
   const { index, hash } = base;
   const from = index === 0 ? {} : { base: { index, hash } };
-  const durable = { ...inForce, term, vote, lock, acknowledged, commit, ...from, tail, displaced };
+  const termProof = readTermProof(options.db, inForce, options.verify);
+  const durable = {
+    ...inForce,
+    term,
+    ...(termProof && { termProof }),
+    vote,
+    lock,
+    acknowledged,
+    commit,
+    ...from,
+    tail,
+    displaced,
+  };
   return { ok: true, value: { durable, uncheckedUpTo: checked.start > index ? checked.start : 0 } };
 }

@@ -1,5 +1,5 @@
 import test from "ava";
-import { enterTerm } from "../../consensus/election.ts";
+import { enterTerm } from "../../consensus/terms/election.ts";
 import { forgottenIn } from "../../consensus/rolled-back.ts";
 import type { State } from "../../consensus/state.ts";
 import type { Durable } from "../../wire/durable.ts";

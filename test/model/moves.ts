@@ -2,7 +2,7 @@
 import type { Event } from "../../consensus/protocol.ts";
 import { step } from "../../consensus/step.ts";
 import { lastHash, lastIndex } from "../../consensus/tail.ts";
-import { onTimerFired } from "../../consensus/timeouts.ts";
+import { onTimerFired } from "../../consensus/terms/timeouts.ts";
 import type { Entries } from "../../wire/entries.ts";
 import type { Certificate, Digest, NodeId, Point, RequestVote, Term } from "../../wire/types.ts";
 import { entriesBetween, noteChain } from "./chains.ts";

@@ -6,7 +6,7 @@ import { count, createEvidenceBook, type EvidenceBook } from "../../consensus/ev
 import type { Effect, Event, Outgoing } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
-import { restartTimer } from "../../consensus/timers.ts";
+import { restartTimer } from "../../consensus/terms/timers.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { entriesBetween, noteChain } from "./chains.ts";
 import {

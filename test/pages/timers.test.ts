@@ -65,6 +65,6 @@ test("the page lists every time among the settings of consensus", (t) => {
 });
 
 test("by default fairnessTimeoutMs is above the allowance, even after a hand-over has doubled that", (t) => {
-  const allowance = timerOfConstant("allowanceTimeouts", "../../consensus/suspicion.ts");
+  const allowance = timerOfConstant("allowanceTimeouts", "../../consensus/terms/suspicion.ts");
   t.true(Math.min(...timerOfSetting("fairnessTimeoutMs").ms) > 2 * Math.max(...allowance.ms));
 });

@@ -209,8 +209,8 @@ function take(disk: State, write: Write): void {
   }
   if (write.commit !== undefined) keepCertificate(disk, write.commit);
   if (write.evidence !== undefined) disk.evidence.push(write.evidence);
-  const { configuration, origin, term, vote, lock, acknowledged, commit } = { ...disk.kept, ...write };
-  disk.kept = { configuration, origin, term, vote, lock, acknowledged, commit };
+  const { configuration, origin, term, termProof, vote, lock, acknowledged, commit } = { ...disk.kept, ...write };
+  disk.kept = { configuration, origin, term, ...(termProof && { termProof }), vote, lock, acknowledged, commit };
   if (write.configured !== undefined) enterConfiguration(disk, write.configured);
 }
 

@@ -93,13 +93,8 @@ function answerWithBrokenLinks(run: State, then: () => void): void {
   network.keepBroken(links.broken);
   const reached = reachedFrom(links, hubsOf(links, away), away);
   const followers = run.core.filter(({ id }) => reached.includes(id));
-  const excusedMs = run.schedule.now() + healMsMax / 2;
-  const isAnsweredOrExcused = (): boolean =>
-    clients.waiting() === 0 || (run.schedule.now() > excusedMs && hasLostTerm(followers));
   const awaitAnswers = (next: () => void): void =>
-    waitFor(run, isAnsweredOrExcused, healMsMax, `answers with ${shown}`, () =>
-      clients.waiting() === 0 ? next() : repair(),
-    );
+    waitFor(run, () => clients.waiting() === 0, healMsMax, `answers with ${shown}`, next);
   const awaitFollowers = (): void => {
     const index = appliedIndex(run);
     const hasApplied = ({ actors }: SimNode): boolean => (actors?.applier.appliedIndex ?? 0) >= index;
@@ -114,12 +109,6 @@ function answerWithBrokenLinks(run: State, then: () => void): void {
     clients.sendOne();
     awaitAnswers(awaitFollowers);
   });
-}
-
-/** The guarantee's limit (docs/internals/consensus.md, Broken links): a node is ahead of another, without the certificate of its term. */
-function hasLostTerm(nodes: readonly SimNode[]): boolean {
-  const lowest = Math.min(...nodes.map(termOf));
-  return nodes.some((node) => termOf(node) > lowest && node.actors?.consensus.core.timeoutCertificate === undefined);
 }
 
 function restOnceConverged(run: State): void {
@@ -305,12 +294,13 @@ function termOf(node: SimNode): number {
 function describeNode(node: SimNode): object {
   const core = node.actors?.consensus.core;
   if (core === undefined) return { id: node.id, down: true };
-  const { term, role, lock, tail, tick, deadlineTick, backoff, pool, pendingCommit, askedTerm } = core;
+  const { term, role, lock, tail, tick, deadlineTick, backoff, pool, pendingCommit, askedTick, hubTick } = core;
   return {
     id: node.id,
     configuration: core.origin.index,
     term,
-    askedTerm,
+    askedTick,
+    hubTick,
     role: role.kind,
     leader: role.kind === "follower" ? role.leader : undefined,
     base: tail.base,

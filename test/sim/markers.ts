@@ -2,7 +2,6 @@
 
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import { commitIndexOf, nothingMore, type State } from "../../consensus/state.ts";
-import { answerKey } from "../../consensus/timeouts.ts";
 import type { Point } from "../../wire/types.ts";
 import {
   type ChangeMarker,
@@ -46,7 +45,7 @@ const others = [
   "a leader gives way to a higher term",
   "a candidate gives up its term",
   "two candidates in one term",
-  "a node behind is answered a timeout",
+  "a node behind is shown the term",
   "what was acknowledged is displaced by a commit",
   "a leader's window is full",
   "a node asks for a term while it leads",
@@ -169,9 +168,7 @@ function noteConsensus(seen: Book, node: SimNode, was: Seen, core: State, mail: 
   const { kind } = mail;
   if (kind === "nack" && core.role.kind === "leader") hit(seen, "a complaint of a follower reaches its leader");
   if (kind === "requestVoteResponse" && mail.value.term < core.term) hit(seen, "a vote comes after its term");
-  if (kind === "timeout" && core.answeredTick.get(answerKey(core, mail.value.node, mail.value.term)) === core.tick) {
-    hit(seen, "a node behind is answered a timeout");
-  }
+  if (kind === "ping" && mail.value.term < core.term) hit(seen, "a node behind is shown the term");
   const changed = was.term !== core.term;
   if (changed && (kind === "replicated" || kind === "committed" || kind === "syncResponse")) {
     hit(seen, "a certificate brings a node into a term");
@@ -212,10 +209,10 @@ function noteElection(seen: Book, id: number, was: Seen, core: State, lock: Poin
   seen.led.add(id);
 }
 
-function compareRoles(seen: Book, id: number, was: Seen, { role, term, askedTerm }: State): void {
+function compareRoles(seen: Book, id: number, was: Seen, { role, term, askedTick }: State): void {
   if (was.role === "leader" && role.kind !== "leader" && term > was.term)
     hit(seen, "a leader gives way to a higher term");
-  if (was.role === "leader" && askedTerm > was.asked) hit(seen, "a node asks for a term while it leads");
+  if (was.role === "leader" && askedTick !== undefined && !was.hasAsked) hit(seen, "a node asks for a term while it leads");
   if (was.role === "candidate" && role.kind === "follower" && role.leader === undefined) {
     hit(seen, "a candidate gives up its term");
   }
@@ -268,7 +265,7 @@ function compareLogs(seen: Book, was: Seen, core: State): void {
 type Seen = {
   readonly role: string;
   readonly term: number;
-  readonly asked: number;
+  readonly hasAsked: boolean;
   readonly commit: number;
   readonly displaced: number;
   readonly pendingCommit: boolean;
@@ -289,7 +286,7 @@ function seenOf(core: State): Seen {
   return {
     role: role.kind,
     term: core.term,
-    asked: core.askedTerm,
+    hasAsked: core.askedTick !== undefined,
     commit: commitIndexOf(core),
     displaced: core.displaced.length,
     pendingCommit: core.pendingCommit !== undefined,

@@ -4,7 +4,7 @@ import { amidBroadcast, crashPoints, pointName, switchPoints } from "./crash-poi
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
-import { beginStop, crash, postNow, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
+import { beginStop, crash, greet, postNow, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
 
 type Around = {
   readonly options: Options;
@@ -151,9 +151,11 @@ function endProcess(plan: State, node: SimNode): void {
     crashNow(plan, node, isOrderly ? "after a stop" : "by a signal");
     for (const peer of plan.nodes)
       for (const kind of ["disconnected", "refused"] as const)
-        schedule.after(choose.next() * noticeMs, () =>
-          postNow(peer, { to: "consensus", mail: { kind, node: node.id } }),
-        );
+        schedule.after(choose.next() * noticeMs, () => {
+          postNow(peer, { to: "consensus", mail: { kind, node: node.id } });
+          // The process may be back already.
+          greet(node, peer);
+        });
   });
 }
 

@@ -70,7 +70,9 @@ export type Surroundings = {
   /** Of consensus: what the schedule or the story sets. */
   readonly core: Pick<CoreConfig, TimingOrSize>;
   readonly chunkCommandsMax: number;
-  /** The nodes that vote through the leader. Each node knows that from its start, as if all had greeted it. */
+  /** A node starts as if all of these had greeted it. Default: the first validators. */
+  readonly everyone?: readonly NodeId[];
+  /** The nodes that vote through the leader. */
   readonly throughLeader?: readonly NodeId[];
   /** A cluster under load: as large as real ones, with threads that take virtual time. */
   readonly load?: Load;
@@ -165,11 +167,22 @@ export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array
     deliver(life, "consensus", { kind: "restored", clients: windows });
   }
   if (commit !== undefined && commit.index > restoredIndex) replay(life, restoredIndex, commit.index);
-  for (const peer of around.throughLeader ?? [])
-    if (peer !== node.id) deliver(life, "consensus", { kind: "greeted", node: peer, throughLeaderFrom: 1 });
+  for (const peer of around.everyone ?? around.members.validators.keys())
+    if (peer !== node.id) deliver(life, "consensus", greetingOf(around, peer));
   later(life, "clock", around.random.next() * around.tickMs, () => tick(life));
   lives.set(node, life);
   report(life);
+}
+
+function greetingOf({ throughLeader }: Surroundings, node: NodeId): Mailbox["consensus"] {
+  return { kind: "greeted", node, throughLeaderFrom: throughLeader?.includes(node) ? 1 : 0, readsPings: true };
+}
+
+/** A running node connects to a peer that has seen its connection close. */
+export function greet(node: SimNode, peer: SimNode): void {
+  const life = lifeOf(node);
+  if (life !== undefined && peer.id !== node.id)
+    postNow(peer, { to: "consensus", mail: greetingOf(life.around, node.id) });
 }
 
 function report(life: Life): void {

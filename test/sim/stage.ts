@@ -17,7 +17,7 @@ import type { NodeFaults } from "./node-faults.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import { inOrder, type Schedule } from "./schedule.ts";
-import { boot, closeConnection, crash, deliverFrame, type SimNode, type Surroundings } from "./sim-node.ts";
+import { boot, closeConnection, crash, deliverFrame, greet, type SimNode, type Surroundings } from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
 import type { Tape } from "./tape.ts";
 import type { Trace } from "./trace.ts";
@@ -198,6 +198,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     members: stage.members,
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
+    everyone: stage.copies.map((_, id) => id as NodeId),
     throughLeader: throughLeaderIn(stage),
     chunkCommandsMax: stage.options.chunkCommandsMax,
     ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.intervals.atStart(node) } : {}),
@@ -283,5 +284,6 @@ export function start(stage: Stage, node: SimNode): void {
   stage.trace.line(node, () => "starts");
   boot(node, aroundOf(stage, node), seedFor(nodeName(node.id)));
   if (stage.isHonest[node.slot] === true) for (const look of stage.watchers.boot) look(stage.world, node);
+  if (node.life > 1) for (const peer of stage.nodes) greet(node, peer);
   stage.clients.greet(node);
 }

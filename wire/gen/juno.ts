@@ -57,6 +57,7 @@ export interface Signed {
     | { readonly $case: "snapshotResponse"; readonly value: SnapshotResponse }
     | { readonly $case: "logRequest"; readonly value: LogRequest }
     | { readonly $case: "logResponse"; readonly value: LogResponse }
+    | { readonly $case: "ping"; readonly value: Ping }
     | undefined;
 }
 
@@ -174,6 +175,28 @@ export interface CommitVote {
 export interface Timeout {
   readonly term: number;
   readonly node: number;
+}
+
+/** PING: my term, and what I know about my links. Only for a node whose greeting announces pings. */
+export interface Ping {
+  /** the sender's; 0 before the first one */
+  readonly term: number;
+  readonly node: number;
+  /** the receiver, so that no third node can replay this */
+  readonly to: number;
+  /** I see no progress, or have recently asked for the next term */
+  readonly seeking: boolean;
+  /** your pings reach me */
+  readonly hears: boolean;
+  /** I have links to a quorum */
+  readonly hub: boolean;
+  /** By which I entered my term; only if you are in an earlier one. */
+  readonly proof:
+    | { readonly $case: "timeout"; readonly value: TimeoutCertificate }
+    | { readonly $case: "election"; readonly value: ElectionProof }
+    | { readonly $case: "replication"; readonly value: Certificate }
+    | { readonly $case: "commit"; readonly value: Certificate }
+    | undefined;
 }
 
 export interface RequestVote {
@@ -659,6 +682,9 @@ export const Signed: MessageFns<Signed> = {
       case "logResponse":
         LogResponse.encode(message.body.value, writer.uint32(258).fork()).join();
         break;
+      case "ping":
+        Ping.encode(message.body.value, writer.uint32(266).fork()).join();
+        break;
     }
     return writer;
   },
@@ -883,6 +909,14 @@ export const Signed: MessageFns<Signed> = {
             }
 
             message.body = { $case: "logResponse", value: LogResponse.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 33: {
+            if (tag !== 266) {
+              break;
+            }
+
+            message.body = { $case: "ping", value: Ping.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -1920,6 +1954,153 @@ export const Timeout: MessageFns<Timeout> = {
             }
 
             message.node = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBasePing(): Ping {
+  return { term: 0, node: 0, to: 0, seeking: false, hears: false, hub: false, proof: undefined };
+}
+
+export const Ping: MessageFns<Ping> = {
+  encode(message: Ping, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.term !== 0) {
+      writer.uint32(8).uint64(message.term);
+    }
+    if (message.node !== 0) {
+      writer.uint32(16).uint32(message.node);
+    }
+    if (message.to !== 0) {
+      writer.uint32(24).uint32(message.to);
+    }
+    if (message.seeking !== false) {
+      writer.uint32(32).bool(message.seeking);
+    }
+    if (message.hears !== false) {
+      writer.uint32(40).bool(message.hears);
+    }
+    if (message.hub !== false) {
+      writer.uint32(48).bool(message.hub);
+    }
+    switch (message.proof?.$case) {
+      case "timeout":
+        TimeoutCertificate.encode(message.proof.value, writer.uint32(58).fork()).join();
+        break;
+      case "election":
+        ElectionProof.encode(message.proof.value, writer.uint32(66).fork()).join();
+        break;
+      case "replication":
+        Certificate.encode(message.proof.value, writer.uint32(74).fork()).join();
+        break;
+      case "commit":
+        Certificate.encode(message.proof.value, writer.uint32(82).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Ping {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePing() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.term = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.node = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.to = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.seeking = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.hears = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.hub = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.proof = { $case: "timeout", value: TimeoutCertificate.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.proof = { $case: "election", value: ElectionProof.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.proof = { $case: "replication", value: Certificate.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.proof = { $case: "commit", value: Certificate.decode(reader, reader.uint32()) };
             continue;
           }
         }

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { markOldStore, oldStoreReason, unmarkRestoredStore } from "../../../cluster/files/old-store.ts";
-import { enterTerm } from "../../../consensus/election.ts";
+import { enterTerm } from "../../../consensus/terms/election.ts";
 import type { Event } from "../../../consensus/protocol.ts";
 import { forgottenIn } from "../../../consensus/rolled-back.ts";
 import type { State } from "../../../consensus/state.ts";

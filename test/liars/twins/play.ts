@@ -1,5 +1,5 @@
 /** Plays one scenario of twins on the simulator, invariants and healing included. */
-import { awaitsTurn } from "../../../consensus/election.ts";
+import { awaitsTurn } from "../../../consensus/terms/election.ts";
 import { domainOf } from "../../../wire/domain.ts";
 import type { Adversary, Lair, Place } from "../../sim/adversary.ts";
 import { calm, type Options } from "../../sim/options.ts";

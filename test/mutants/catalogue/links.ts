@@ -71,7 +71,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "replay-silences-call",
     breaks: "a replayed TO uses up the answer that its signer's call needs",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "term <= callTermMax ? term :",
     replace: "false ? term :",
     ...fixed,
@@ -79,7 +79,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "votes-while-calling",
     breaks: "a node votes for a later rank while its calls are on their way",
-    file: "consensus/election.ts",
+    file: "consensus/terms/election.ts",
     find: "ranksBehind(state, candidate) && awaitsAnswers(state)",
     replace: "false",
     ...fixed,
@@ -87,7 +87,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "no-time-to-call",
     breaks: "a request that begins the term leaves the lower ranks no time to call",
-    file: "consensus/election.ts",
+    file: "consensus/terms/election.ts",
     find: "isFirstSlow || isAhead ?",
     replace: "isFirstSlow ?",
     ...fixed,
@@ -111,7 +111,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "no-support-below",
     breaks: "a node that asks for a later term does not support an earlier one",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "value.term < state.askedTerm ?",
     replace: "false ?",
     ...fixed,
@@ -119,7 +119,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "term-not-shown",
     breaks: "a peer that has missed a stalled term never gets its certificate",
-    file: "consensus/election.ts",
+    file: "consensus/terms/election.ts",
     find: "if (timeout === undefined || !willNotStand || !isStalled) return [];",
     replace: "if (term > 0) return [];",
     ...fixed,
@@ -127,7 +127,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "supports-any-term",
     breaks: "a node signs a TO for any later term that one peer names, so that a liar can save up certificates",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "value.term < state.askedTerm ?",
     replace:
       "value.term !== state.askedTerm && state.backoff > 1 ? answerTimeout(state, value) : value.term < state.askedTerm ?",
@@ -160,7 +160,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "replay-silences-request",
     breaks: "a replayed TO uses up the answer that its signer's newest TO needs",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "term < (highestAsked.get(node) ?? 0)",
     replace: "false",
     ...fixed,
@@ -168,7 +168,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "term-shown-with-each-answer",
     breaks: "replayed TOs make a node send its timeout certificate several times in a heartbeat",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "effects.length > 0",
     replace: "false",
     ...fixed,
@@ -176,7 +176,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "seeks-only-highest-lock",
     breaks: "a candidate asks every peer for the highest lock, whose entries a liar withholds",
-    file: "consensus/election.ts",
+    file: "consensus/terms/election.ts",
     find: "role.shownLocks.get(node) ?? ",
     replace: "",
     ...fixed,
@@ -184,7 +184,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "old-terms-echo",
     breaks: "TOs for old terms are answered in every heartbeat",
-    file: "consensus/timeouts.ts",
+    file: "consensus/terms/timeouts.ts",
     find: "isOld(state, node, term) ? electionTimeoutTicksMin / 2 : heartbeatTicks",
     replace: "heartbeatTicks",
     ...fixed,
@@ -200,7 +200,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "leader-keeps-a-spent-timer",
     breaks: "a leader that was elected late gives up its term at once",
-    file: "consensus/election.ts",
+    file: "consensus/terms/election.ts",
     find: "if (state.askedTerm <= state.term) extendTimer(state);",
     replace: "",
     ...fixed,

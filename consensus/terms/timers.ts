@@ -1,13 +1,13 @@
-/** The election timer, and the pauses between requests for missing entries; times are in ticks. */
-import type { State } from "./state.ts";
+/** The election timer, and the other times of elections, in ticks. Source: docs/internals/elections.md, Timers. */
+import type { State } from "../state.ts";
 
-/** Restarts the election timer with a random timeout, doubled for each term that failed. */
+/** Restarts the election timer with a random timeout, which is longer for each term that failed. */
 export function restartTimer(state: State): void {
   state.restartedTick = state.tick;
   state.deadlineTick = state.tick + scaled(state, drawTimeout(state));
 }
 
-/** Leaves at least the shortest timeout, doubled like the timer, before it fires. This does not count as progress. */
+/** Leaves at least the shortest timeout, scaled like the timer, before it fires. This does not count as progress. */
 export function extendTimer(state: State): void {
   state.deadlineTick = Math.max(state.deadlineTick, state.tick + scaled(state, state.config.electionTimeoutTicksMin));
 }
@@ -24,7 +24,7 @@ export function resetTimeouts(state: State): void {
   restartTimer(state);
 }
 
-/** The first sign that there is no progress: from now on, each new term doubles the timeouts. */
+/** The first sign that there is no progress: from now on, each new term lengthens the timeouts. */
 export function beginBackoff(state: State): void {
   if (state.backoff > 0) return;
   state.backoff = 1;
@@ -39,10 +39,10 @@ export function seesProgress({ role, config, tick, restartedTick }: State): bool
 
 /** True if the leader itself asks for another term: then nobody needs a second opinion. */
 export function leaderGivesUp(state: State): boolean {
-  const { role, term, config } = state;
+  const { role, config } = state;
   const leader = role.kind === "leader" ? config.self : role.kind === "follower" ? role.leader : undefined;
   const said = leader === undefined ? undefined : state.timeouts.get(leader);
-  return said !== undefined && said.term > term && isRecent(state, said.tick);
+  return said !== undefined && isRecent(state, said.tick);
 }
 
 /** True if a TO that arrived at this tick still counts. */
@@ -56,40 +56,25 @@ export function drawTimeout(state: State): number {
   return min + Math.floor(nextRandom(state) * (max - min + 1));
 }
 
-const backoffMax = 6;
-
-/** A time in ticks, doubled for each term that failed since the last progress. */
-export function scaled(state: State, ticks: number): number {
-  // Progress resets `backoff` alone.
-  return state.backoff === 0 ? ticks : ticks * 2 ** Math.min(state.failedTerms, backoffMax);
-}
-
-/** Most heartbeats that the usual time of answers may count for: a lost answer must not cost minutes. */
-const answerHeartbeatsMax = 20;
-/** A node without a leader asks whether there are new entries at all. Silence then means none, or a broken link, rather than slowness. */
-const leaderlessBackoffMax = 2;
-
-/** True if others have certainly or probably committed entries that this node has not. */
-export function knowsOfMore({ pendingCommit, sync, tail }: State): boolean {
-  return pendingCommit !== undefined || sync.aheadIndex > tail.base;
-}
-
-/** True if this node has had no AE of a leader for the longest election timeout, or has led for that long without progress. */
-export function hearsNoLeader({ role, sync, tick, restartedTick, config }: State): boolean {
-  return tick - (role.kind === "leader" ? restartedTick : sync.leaderTick) >= config.electionTimeoutTicksMax;
-}
+const scaleMax = 64;
 
 /**
- * True if another SYNC request may be sent. An answer may have a megabyte, so a request waits for twice the usual time of
- * answers. Until one helps, the time between requests doubles, so that slow nodes do not drown in answers.
+ * A time in ticks, k+1 times as long after k terms have failed since the last progress, as in Tendermint. Liars can make n-1 terms fail
+ * in a row, so with doubling the wait for an honest leader would be exponential in n.
  */
-export function mayAsk(state: State): boolean {
-  const { heartbeatTicks } = state.config;
-  const usual = Math.min(2 * state.sync.answerTicks, answerHeartbeatsMax * heartbeatTicks);
-  const isGuessing = hearsNoLeader(state) && !knowsOfMore(state);
-  const doublings = Math.min(state.sync.fetchFailures, isGuessing ? leaderlessBackoffMax : backoffMax);
-  const patience = Math.max(2 * heartbeatTicks, usual) * 2 ** doublings;
-  return state.tick - state.sync.fetchTick >= patience;
+export function scaled(state: State, ticks: number): number {
+  // Progress resets `backoff` alone.
+  return state.backoff === 0 ? ticks : ticks * Math.min(state.failedTerms + 1, scaleMax);
+}
+
+/** The time that a candidate leaves to one that comes before it: enough for an election, while three more fit into a term. */
+export function turnTicks({ config }: State): number {
+  return config.electionTimeoutTicksMin / 4;
+}
+
+/** The time between two pings. A ping counts for the shortest election timeout, so four in a row may get lost. */
+export function pingTicks({ config }: State): number {
+  return config.electionTimeoutTicksMin / 5;
 }
 
 /** Mulberry32, in [0, 1). Only timers use it, so its quality matters little, but it has to be reproducible. */

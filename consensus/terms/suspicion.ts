@@ -2,16 +2,16 @@
  * The one rule against slow leaders. A follower adds up the time in which a command is late: it has known the command for a fixed part
  * of the election timeout, and has not applied it. When the sum reaches its allowance, the follower asks for the next term.
  * Nothing here depends on how fast the cluster usually is, since a leader could influence that.
- * Source: docs/internals/elections.md, Slow leaders.
+ * Source: docs/internals/slow-leaders.md.
  */
-import { gather, type Row } from "../wire/entries.ts";
-import type { ClientId, LogIndex } from "../wire/types.ts";
-import { appliedIndexOf, applierIsBehind } from "./pacing/backlog.ts";
-import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "./pacing/command-pool.ts";
-import type { Effect } from "./protocol.ts";
-import { commitIndexOf, type State, type Suspicion } from "./state.ts";
-import { lastIndex, slice } from "./tail.ts";
-import { giveUpTerm, termOthersWant } from "./timeouts.ts";
+import { gather, type Row } from "../../wire/entries.ts";
+import type { ClientId, LogIndex } from "../../wire/types.ts";
+import { appliedIndexOf, applierIsBehind } from "../pacing/backlog.ts";
+import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "../pacing/command-pool.ts";
+import type { Effect } from "../protocol.ts";
+import { commitIndexOf, type State, type Suspicion } from "../state.ts";
+import { lastIndex, slice } from "../tail.ts";
+import { giveUpTerm, othersAsk } from "./timeouts.ts";
 
 // The ten values below are guesses that were tuned together; no formula gives them. To judge a change, run test/sim/worst-leader.test.ts
 // for the delay that a leader can add, and test/sim/hand-overs.test.ts for the cost of needless hand-overs.
@@ -81,7 +81,7 @@ function judge(state: State, suspicion: Suspicion, wholeLag: number): Effect[] {
   shortenLags(suspicion, Math.max(since, overdueBefore));
   const waitedTimeouts = suspicion.lags.reduce((ticks, late) => ticks + late.lag, state.tick - since) / timeout;
   // A leader may serve one follower well, so that the others lack its request. Of f+1 that ask, one is honest.
-  const othersWait = state.faulty > 0 && termOthersWant(state) > term;
+  const othersWait = state.faulty > 0 && othersAsk(state);
   const passed = 1 + Math.min(lag, timeout * countedLagMax(waitedTimeouts, othersWait));
   suspicion.recentEntries *= 1 - passed / timeout;
   if (since >= lateBefore && waitedTimeouts < longWaitPart && !othersWait) {
@@ -96,7 +96,7 @@ function judge(state: State, suspicion: Suspicion, wholeLag: number): Effect[] {
   // The request is repeated while commands are late.
   suspicion.lateTicks = allowanceOf(state) - config.electionTimeoutTicksMin;
   const text = `commands wait long in term ${term}: asking for a hand-over to another leader`;
-  if (state.askedTerm <= term) effects.push({ kind: "note", level: "info", text });
+  if (state.askedTick === undefined) effects.push({ kind: "note", level: "info", text });
   return [...effects, ...giveUpTerm(state)];
 }
 
@@ -108,7 +108,7 @@ function countedLagMax(waitedTimeouts: number, othersWait: boolean): number {
 
 /** How much a tick counts towards the allowance. The weights above 1 keep a command's whole wait below ten election timeouts. */
 function weightOf(state: State, { recentEntries }: Suspicion, waitedTimeouts: number, othersWait: boolean): number {
-  if (state.askedTerm > state.term) return 1;
+  if (state.askedTick !== undefined) return 1;
   // The witnesses have used up their allowance, and this node may have learned of the command only seconds after them.
   if (othersWait && waitedTimeouts > 1) return 4;
   if (waitedTimeouts > overdueTimeouts) return state.isAfterHandOver ? 2 : 1;

@@ -1,0 +1,146 @@
+/**
+ * How nodes agree to begin a new term: each asks for it by a TO when it sees no progress or when enough others ask,
+ * and Q TOs make a timeout certificate. Source: docs/internals/elections.md, Asking, Entering.
+ */
+import { endorsementsOf } from "../../wire/certificate.ts";
+import type { NodeId, Ping, Signature, Term, Timeout } from "../../wire/types.ts";
+import type { Effect, Outgoing } from "../protocol.ts";
+import { leaderOf, type State } from "../state.ts";
+import { candidacyIfDue, enterTerm } from "./election.ts";
+import { answerOlderPeer, supportWithoutProof } from "./older-peers.ts";
+import { contactOf, isSeeking, lastPings, pingIfDue, recordPing, showTerm, updateHub } from "./pings.ts";
+import { beginBackoff, drawTimeout, isRecent, leaderGivesUp, pingTicks, seesProgress } from "./timers.ts";
+
+/**
+ * Asks everyone for the next term. This promises nothing. A node asks for no later term: signatures do not expire, so a liar could save
+ * up certificates for the terms in which it has rank 0.
+ */
+export function giveUpTerm(state: State): Effect[] {
+  state.askedTick = state.tick;
+  const value: Timeout = { term: (state.term + 1) as Term, node: state.config.self };
+  const message: Outgoing = { kind: "body", to: "everyone", body: { $case: "timeout", value } };
+  // Votes wait for the disk. If the TO of a failed election overtook them, a stalled disk would lengthen the timeouts again and again.
+  const endsElection = state.backoff > 0 && state.failedTerms > 0 && leaderOf(state) === undefined;
+  return [endsElection ? { kind: "write", write: {}, release: [message] } : { kind: "send", message }];
+}
+
+/** Repeats this node's TO as often as its pings, while it sees no progress. Peers ignore a TO until they are in this node's term. */
+export function repeatTimeout(state: State): Effect[] {
+  const { askedTick, tick } = state;
+  const isDue = askedTick !== undefined && tick - askedTick >= pingTicks(state);
+  return isDue && isSeeking(state) && !seesProgress(state) ? giveUpTerm(state) : [];
+}
+
+export function onDisconnected({ role, tick, contacts }: State, node: NodeId): Effect[] {
+  if (role.kind === "follower" && role.leader === node) role.closed = { tick, heardTick: tick };
+  contacts.delete(node);
+  return [];
+}
+
+/** A dialer replaces its connection now and then. If the leader is back at once, its process has not ended. */
+export function onGreeted({ role, tick, config }: State, node: NodeId): void {
+  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return;
+  if (tick - role.closed.tick <= config.heartbeatTicks) role.closed = undefined;
+}
+
+/** Once all other validators have greeted a restarted node, any leader has a connection to it, and its heartbeat comes soon. */
+export function awaitFirstLeader(state: State): void {
+  const { config, validators, greetings, tick } = state;
+  if (config.firstLeaderTicks === undefined || state.firstLeaderTick > 0) return;
+  if (validators.every((node) => node === config.self || greetings.has(node)))
+    state.firstLeaderTick = tick + config.firstLeaderTicks;
+}
+
+/** True at the tick at which that heartbeat is overdue, as it is after a restart of the whole cluster. */
+export function isFirstLeaderMissing(state: State): boolean {
+  const isAsStarted = state.enteredTick === 0 && state.backoff === 0;
+  return state.tick === state.firstLeaderTick && isAsStarted && leaderOf(state) === undefined;
+}
+
+/** The leader's connection has just closed, and now its address refuses one: its process has ended, so no heartbeat is waited for. */
+export function onRefused(state: State, node: NodeId): Effect[] {
+  const { role, askedTick, tick, config } = state;
+  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return [];
+  return tick - role.closed.tick > config.heartbeatTicks || askedTick !== undefined ? [] : onTimerFired(state);
+}
+
+/** A leader that stops gives up its term, and its followers join at once. It must handle no later event: it could be elected again. */
+export function onStopping(state: State): Effect[] {
+  return state.role.kind === "leader" ? [...lastPings(state), ...giveUpTerm(state)] : [];
+}
+
+/**
+ * True at the tick at which a heartbeat is overdue, soon after the leader's connection has closed. One that is alive dials again at
+ * once. A single AE does not show that: it may have waited at the verifier.
+ */
+export function isLeaderGone({ role, tick, config }: State): boolean {
+  const closed = role.kind === "follower" ? role.closed : undefined;
+  if (closed === undefined || tick - closed.tick >= config.electionTimeoutTicksMin) return false;
+  return tick === closed.heardTick + Math.ceil(1.5 * config.heartbeatTicks);
+}
+
+/** The election timer fired. It keeps running at its configured length, so that `backoff` measures the time without progress. */
+export function onTimerFired(state: State): Effect[] {
+  const isFirst = state.term === state.origin.term;
+  const text = `${isFirst ? "holding the first election" : "no progress"}: asking for term ${state.term + 1}`;
+  const isNews = state.backoff === 0 || state.askedTick === undefined;
+  if (state.backoff === 0) beginBackoff(state);
+  else state.backoff++;
+  state.deadlineTick = state.tick + drawTimeout(state);
+  return [...(isNews ? [{ kind: "note", level: "info", text } as const] : []), ...giveUpTerm(state)];
+}
+
+export function onTimeout(state: State, value: Timeout, signature: Signature): Effect[] {
+  const { node, term } = value;
+  const { timeouts, tick, quorum } = state;
+  if (node !== state.config.self) contactOf(state, node).timeoutTick = tick;
+  updateHub(state);
+  if (term <= state.term) return [...answerOlderPeer(state, value), ...candidacyIfDue(state)];
+  if (term > state.term + 1) return [];
+  timeouts.set(node, { signature, tick });
+  if (timeouts.size < quorum) return joinOthers(state);
+  const signatures = new Map([...timeouts].map(([signer, timeout]) => [signer, timeout.signature]));
+  return enterTerm(state, { $case: "timeout", value: { term, endorsements: endorsementsOf(signatures, quorum) } });
+}
+
+/** Of two nodes in different terms, the one that is behind gets the other's proof, and enters that term. */
+export function onPing(state: State, ping: Ping): Effect[] {
+  const { node, term, proof } = ping;
+  recordPing(state, ping);
+  updateHub(state);
+  const entered = proof !== undefined && term > state.term ? enterTerm(state, proof) : [];
+  const shown = term < state.term ? [...showTerm(state, node), ...supportWithoutProof(state, ping)] : [];
+  return [...entered, ...shown, ...candidacyIfDue(state), ...pingIfDue(state)];
+}
+
+/** In longest election timeouts. A node that still wants another leader repeats its TO much sooner. */
+const timeoutsKept = 8;
+
+/**
+ * Forgets TOs that were not repeated while there was progress. Otherwise short breaks of different links, days apart, would add up
+ * to a certificate.
+ */
+export function forgetOldTimeouts(state: State): void {
+  const { timeouts, config, tick } = state;
+  if (state.backoff > 0) return;
+  const keptTicks = timeoutsKept * config.electionTimeoutTicksMax;
+  for (const [node, timeout] of timeouts) {
+    if (tick - timeout.tick < keptTicks) continue;
+    timeouts.delete(node);
+    // The others forget it too, so this node has to be free to join them again.
+    if (node === config.self) state.askedTick = undefined;
+  }
+}
+
+/** Asks for the term that others want. A node that sees progress keeps its leader: those who ask may only have a bad connection. */
+export function joinOthers(state: State): Effect[] {
+  if (state.askedTick !== undefined) return [];
+  return leaderGivesUp(state) || (othersAsk(state) && !seesProgress(state)) ? giveUpTerm(state) : [];
+}
+
+/** True if f+1 others have recently asked for the next term: at least one of them is honest. */
+export function othersAsk(state: State): boolean {
+  let asking = 0;
+  for (const [node, { tick }] of state.timeouts) if (node !== state.config.self && isRecent(state, tick)) asking++;
+  return asking > state.faulty;
+}
