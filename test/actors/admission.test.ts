@@ -57,6 +57,7 @@ const load: { readonly [Case in BodyCase]: readonly [lane: LaneName, checks: num
   commitVote: ["votes", 1, 0],
   nack: ["votes", 1, 0],
   timeout: ["votes", 1, 0],
+  ping: ["votes", 4, 0],
   requestVote: ["votes", 7, 0],
   requestVoteResponse: ["votes", 4, 0],
   syncRequest: ["votes", 1, 0],
@@ -233,6 +234,7 @@ test("each verified message becomes the right mail", (t) => {
     "configurationResponse",
     "snapshotRequest",
     "snapshotResponse",
+    "ping: consensus ping",
   ]);
 });
 

@@ -54,6 +54,9 @@ export const rows: { readonly [Kind in BodyCase]: Row<Kind> } = {
   syncResponse: ofEntries,
   logResponse: ofEntries,
   query: { large: { question: new Uint8Array(questionBytesMax) }, padded: { question: padding } },
+  ping: {
+    "with a false certificate": { proof: falseLock && { $case: "commit", value: { ...falseLock, term: 5 as Term } } },
+  },
   requestVote: { "with a false certificate": { lock: falseLock } },
   requestVoteResponse: { "with a false certificate": { voterLock: falseLock } },
   commandResponse: {

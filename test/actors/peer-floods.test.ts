@@ -30,7 +30,15 @@ function peerOf({ state }: Bench, connection: number) {
 }
 
 test("a message repeated in a flood costs one check and one piece of mail every 20 ms", (t) => {
-  const kinds = ["timeout", "requestVote", "nack", "syncRequest", "commitVote", "appendEntriesResponse"] as const;
+  const kinds = [
+    "timeout",
+    "ping",
+    "requestVote",
+    "nack",
+    "syncRequest",
+    "commitVote",
+    "appendEntriesResponse",
+  ] as const;
   for (const kind of kinds) {
     const bench = receiverBench(100, 0, 100);
     const body = bodyOf(kind);
@@ -45,7 +53,7 @@ test("a message repeated in a flood costs one check and one piece of mail every 
     }
     t.is(bench.posts.length, 3, kind);
     // The first one on a connection is checked twice.
-    t.true(checked(bench) <= 1 + 3 * (kind === "requestVote" ? 7 : 1), `${kind}: ${checked(bench)}`);
+    t.true(checked(bench) <= 1 + 3 * ({ requestVote: 7, ping: 4 }[kind] ?? 1), `${kind}: ${checked(bench)}`);
   }
 });
 
@@ -169,6 +177,28 @@ test("a peer gets the cost of entries back when they are committed, and that of 
   t.is(account.left, 12 * deliveryCost);
   bench.mail({ kind: "certified", of: "commit", term: 5 as Term, index: 12 as LogIndex });
   t.true(account.left > 12 * deliveryCost + 100);
+});
+
+test("a ping with a proof of the node's own term is dropped without verification, and one without a proof passes", (t) => {
+  const bench = receiverBench(100, 0, 100);
+  const { value } = bodyOf("ping");
+  bench.mail({ kind: "term", term: value.term, leader: undefined });
+  bench.frame("peer", frameOf({ $case: "ping", value: { ...value, proof: undefined } }));
+  const before = checked(bench);
+  bench.frame("peer", frameOf({ $case: "ping", value }));
+  t.deepEqual([bench.posts.length, checked(bench)], [1, before]);
+});
+
+test("a flood of different pings reaches consensus as four, and then one every 20 ms", (t) => {
+  const bench = receiverBench(100, 0, 100);
+  const { value } = bodyOf("ping");
+  for (let term = 1; term <= 200; term++)
+    bench.frame("peer", frameOf({ $case: "ping", value: { ...value, term, proof: undefined } }));
+  pass(bench, 1);
+  t.deepEqual(
+    bench.posts.map(({ mail }) => mail.value.term),
+    [1, 2, 3, 4, 200],
+  );
 });
 
 test("messages of past terms and elections are dropped without verification", (t) => {

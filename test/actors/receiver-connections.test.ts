@@ -111,6 +111,26 @@ test("a node's connection carries no messages of other nodes, and no greetings f
   t.deepEqual(bench.closes, ["4: a message of another node than before", "5: a greeting to another node"]);
 });
 
+test("a ping that names another receiver closes its connection", (t) => {
+  const bench = receiverBench();
+  bench.frame("peer", frameOf({ $case: "ping", value: { ...bodyOf("ping").value, to: 1 } }), 4);
+  bench.answerAll();
+  t.deepEqual([bench.closes, bench.posts], [["4: a ping to another node"], []]);
+});
+
+test("consensus learns whether a peer reads pings, also if it returns as another version before its connection has closed", (t) => {
+  const bench = receiverBench();
+  const [newer, older] = [greetingOf(2, 0), greetingOf(2, 0)];
+  older.value.want.hash[25] = 0;
+  bench.frame("peer", frameOf(newer), 4);
+  bench.frame("peer", frameOf(older), 5);
+  const greetings = bench.posts.filter(({ mail }) => mail.kind === "greeted");
+  t.deepEqual(
+    greetings.map(({ mail }) => mail.readsPings),
+    [true, false],
+  );
+});
+
 test("answers share a signature only while all connections of their client read paths", (t) => {
   const bench = receiverBench();
   const asksForPaths = frameOf({

@@ -483,6 +483,8 @@ test("no certificate passes with one forged signature, whichever validator it na
     const changes = [
       ["appendEntries", { proof: signed(bodyOf("appendEntries").value.proof) }],
       ["requestVote", { lock }],
+      ["ping", { term: 3, proof: { $case: "replication", value: lock } }],
+      ["ping", { term: 3, proof: { $case: "commit", value: commit } }],
       ["requestVoteResponse", { granted: false, voterLock: lock }],
       ["syncResponse", { end: { $case: "replication", value: lock } }],
       ["syncResponse", { end: { $case: "commit", value: commit } }],
@@ -491,9 +493,9 @@ test("no certificate passes with one forged signature, whichever validator it na
       const bench = receiverBench();
       bench.frame("peer", frameOf({ $case, value: { ...bodyOf($case).value, ...change } } as Body));
       bench.answerAll();
-      return told(bench).filter((kind) => /^(append|request|sync|certificate)/.test(kind)).length;
+      return told(bench).filter((kind) => /^(append|request|ping|sync|certificate)/.test(kind)).length;
     });
   };
-  t.deepEqual(passed(), [1, 1, 1, 1, 1]);
-  for (const place of [0, 1, 2]) t.deepEqual(passed(place), [0, 0, 0, 0, 0]);
+  t.deepEqual(passed(), [1, 1, 1, 1, 1, 1, 1]);
+  for (const place of [0, 1, 2]) t.deepEqual(passed(place), [0, 0, 0, 0, 0, 0, 0]);
 });

@@ -7,6 +7,7 @@ import type { LinkProxy } from "../chaos/link-proxy.ts";
 import { seeded } from "../chaos/seeded.ts";
 import { testWith, unpackReleased } from "../upgrades/released.ts";
 import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
+import { startTwoFaced } from "./two-faced-validator.ts";
 
 const nodes = [0, 1, 2, 3];
 /** On a busy machine, the start of a node alone can take more than a minute. */
@@ -75,6 +76,59 @@ test.serial("nodes restart one after the other next to a link that drops all byt
   }
   await commitEverywhere(t, cluster, client);
 });
+
+test.serial(
+  "the hub comes to lead next to a broken link and a liar that begins each term at another node",
+  async (t) => {
+    const linked = await linkedCluster(t);
+    const { cluster } = linked;
+    for (const node of nodes) cluster.start(node, oneThread);
+    await using client = await cluster.client();
+    await commitEverywhere(t, cluster, client);
+    const liar = await cluster.leader();
+    const { term } = await cluster.agreement();
+    // The hub has the last rank among the honest validators.
+    const [favourite, neighbour, hub] = [1, 2, 3].map((offset) => (liar + offset) % nodes.length);
+    cutAllBetween(linked, [favourite, neighbour]);
+    // No term can begin until the liar has taken the leader's place.
+    const hubProcess = cluster.processes[hub].child;
+    hubProcess.kill("SIGSTOP");
+    await cluster.end(liar, "SIGKILL");
+    const twoFaced = await startTwoFaced(cluster.layout, liar, favourite);
+    t.teardown(twoFaced.close);
+    await eventually("the first lies", async () => (twoFaced.sent.ping > 0 && twoFaced.sent.timeout > 0) || undefined);
+    hubProcess.kill("SIGCONT");
+    await commitEverywhere(t, cluster, client);
+    t.is(await cluster.leader(), hub);
+    // The hub has rank 0 once in n terms. A busy machine may make it miss its first turn.
+    t.true((await cluster.agreement()).term <= term + 2 * nodes.length);
+  },
+);
+
+test.serial(
+  "three nodes return from an orderly shutdown next to a closed link, one of them a term behind",
+  async (t) => {
+    const linked = await linkedCluster(t);
+    const { cluster } = linked;
+    for (const node of nodes) cluster.start(node, oneThread);
+    await using client = await cluster.client();
+    await commitEverywhere(t, cluster, client);
+    const first = await cluster.leader();
+    const { term } = await cluster.agreement();
+    await cluster.end(first, "SIGTERM");
+    const others = nodes.filter((node) => node !== first);
+    for (const node of others) {
+      const hasEntered = async () => ((await cluster.status(node))?.term ?? 0) > term || undefined;
+      await eventually(`node ${node} to enter the next term`, hasEntered, waitMsMax);
+    }
+    for (const node of others) await cluster.end(node, "SIGTERM");
+    const [cutOff, hub] = others;
+    cutAllBetween(linked, [first, cutOff]);
+    for (const node of [first, cutOff, hub]) cluster.start(node, oneThread);
+    await commitEverywhere(t, cluster, client);
+    t.is(await cluster.leader(), hub);
+  },
+);
 
 testWith("1e6131c9", "a hub leads a star of followers of version 0.11", async (t) => {
   const linked = await linkedCluster(t);

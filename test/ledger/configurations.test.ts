@@ -61,6 +61,31 @@ test("a change ends all promises, and the next start continues from it", (t) => 
   again.close();
 });
 
+test("the proof of a term outlasts a restart, but neither damage nor a change", (t) => {
+  const file = join(folderFor(t), "store");
+  const termProof = { $case: "replication", value: certificate("replication", 3, 9, headOf(first)) };
+  const store = opened(file, { create: true });
+  store.write([{ append: first }, { append: change }, { term: term(3), termProof }]);
+  store.close();
+  const afterRestart = (sql: string, writes: Write[] = []) => {
+    const db = openDatabase(file, "write");
+    db.exec(sql);
+    db.close();
+    const again = opened(file);
+    again.write(writes);
+    const durable = loaded(again);
+    again.close();
+    t.is(durable.term, term(3));
+    return durable.termProof;
+  };
+  t.like(afterRestart(""), { $case: "replication", value: { term: 3, index: 9 } });
+  for (const damage of ["substr(value, 1, length(value) - 4) || '0000'", "'no hex'"])
+    t.is(afterRestart(`UPDATE meta SET value = ${damage} WHERE name = 'term proof'`), undefined);
+  t.truthy(afterRestart("", [{ termProof }]));
+  // The next configuration begins with the same term, but its peers would refuse this certificate.
+  t.is(afterRestart("", [{ commit, configured }]), undefined);
+});
+
 const indexOf = ({ commit: of }: ConfigurationProof): number => of?.index ?? 0;
 
 /** A closed store with changes at 10 and 14. */

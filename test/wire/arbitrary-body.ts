@@ -15,6 +15,7 @@ import type {
   Result,
   Signature,
   Term,
+  TermProof,
 } from "../../wire/types.ts";
 import fc, { type Arbitrary } from "../properties.ts";
 
@@ -96,6 +97,22 @@ const requestVoteResponse: Arbitrary<Body> = fc
     value: { ...rest, voterLock: rest.granted ? undefined : refusal },
   }));
 
+const ping: Arbitrary<Body> = term.chain((ofTerm) => {
+  const inTerm = arbitraryCertificate.map((certificate) => ({ ...certificate, term: ofTerm }));
+  const proof = fc.oneof(
+    endorsements.map((all): TermProof => ({ $case: "timeout", value: { term: ofTerm, endorsements: all } })),
+    fc
+      .record({ term: fc.constant(ofTerm), leader: node, lock: point, endorsements })
+      .map((value): TermProof => ({ $case: "election", value })),
+    inTerm.map((value): TermProof => ({ $case: "replication", value })),
+    inTerm.map((value): TermProof => ({ $case: "commit", value })),
+  );
+  const claims = { seeking: fc.boolean(), hears: fc.boolean(), hub: fc.boolean() };
+  return fc
+    .record({ term: fc.constant(ofTerm), node, to: node, ...claims, proof: perhaps(proof) })
+    .map((value) => ({ $case: "ping", value }));
+});
+
 export const arbitraryBodies: { readonly [Case in BodyCase]: Arbitrary<Body> } = {
   command: fc.record({ client, request, payload: bytes }).map((value) => ({ $case: "command", value })),
   commandBatch: fc.record({ client, commands }).map((value) => ({ $case: "commandBatch", value })),
@@ -117,6 +134,7 @@ export const arbitraryBodies: { readonly [Case in BodyCase]: Arbitrary<Body> } =
     .map((value) => ({ $case: "nack", value })),
   commitVote: vote.map((value) => ({ $case: "commitVote", value })),
   timeout: fc.record({ term, node }).map((value) => ({ $case: "timeout", value })),
+  ping,
   requestVote,
   requestVoteResponse,
   syncRequest: fc

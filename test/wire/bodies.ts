@@ -114,6 +114,13 @@ export const bodies: readonly Body[] = [
     $case: "snapshotResponse",
     value: { node, index: 300 as LogIndex, chunk: 2, content: Uint8Array.of(1, 2, 3) },
   },
+  {
+    $case: "ping",
+    value: {
+      ...{ term, node, to: 0 as NodeId, seeking: true, hears: true, hub: true },
+      proof: { $case: "timeout", value: timeoutCertificateOf(term) },
+    },
+  },
 ];
 
 /** The body of that kind. */

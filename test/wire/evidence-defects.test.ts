@@ -19,6 +19,13 @@ const liar = 3;
 
 type Carrier = readonly [string, (change: (honest: readonly Endorsement[]) => readonly Endorsement[]) => Body];
 
+const termProofs = [
+  { $case: "timeout", value: timeoutCertificateOf(5) },
+  { $case: "election", value: electionProofOf(5, 1, pointOf(4, 298, digest(0x22))) },
+  { $case: "replication", value: certificateOf("replication", pointOf(5, 298, digest(0x22))) },
+  { $case: "commit", value: certificateOf("commit", pointOf(5, 298, digest(0x22))) },
+];
+
 /** Every message that carries a certificate, with its endorsements changed. */
 const carriers: readonly Carrier[] = [
   [
@@ -37,6 +44,15 @@ const carriers: readonly Carrier[] = [
       return { $case, value: { ...value, timeout: { ...timeout, endorsements: change(timeout.endorsements) } } };
     },
   ],
+  ...termProofs.map(
+    (proof): Carrier => [
+      `the ${proof.$case} certificate of a ping`,
+      (change) => {
+        const changed = { ...proof, value: { ...proof.value, endorsements: change(proof.value.endorsements) } };
+        return { $case: "ping", value: { ...bodyOf("ping").value, proof: changed } };
+      },
+    ],
+  ),
   [
     "the lock of an RV",
     (change) => {
@@ -198,6 +214,13 @@ test("an AE shows the proof of its own election: neither an older one nor somebo
   t.is(led(9, 1, electionProofOf(5, 1, lock)), "proof of another election");
   t.is(led(5, liar, electionProofOf(5, 1, lock)), "proof of another election");
   t.is(led(99, liar, electionProofOf(5, 1, lock)), "proof of another election");
+});
+
+test("a ping shows a proof of its own term", (t) => {
+  for (const proof of termProofs) {
+    const frame = frameOf({ $case: "ping", value: { ...bodyOf("ping").value, term: 9, proof } });
+    t.is(reasonAgainst("peer", frame), "proof of another term", proof.$case);
+  }
 });
 
 test("an RV shows a timeout certificate for its own term", (t) => {

@@ -3,10 +3,10 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { markOldStore, oldStoreReason, unmarkRestoredStore } from "../../../cluster/files/old-store.ts";
-import { enterTerm } from "../../../consensus/terms/election.ts";
 import type { Event } from "../../../consensus/protocol.ts";
 import { forgottenIn } from "../../../consensus/rolled-back.ts";
 import type { State } from "../../../consensus/state.ts";
+import { enterTerm } from "../../../consensus/terms/election.ts";
 import type { Durable } from "../../../wire/durable.ts";
 import type { LogIndex, NodeId, Term } from "../../../wire/types.ts";
 import { append, certificate, core, genesis, proof } from "../../consensus/bench.ts";
@@ -50,7 +50,7 @@ test("a store must have the forgotten vote for a leader, or a later term", (t) =
 
 test("an old store that has gone on in a later term does not pass for the newest", (t) => {
   const state = oldNode();
-  enterTerm(state, 7 as Term, undefined);
+  enterTerm(state, { $case: "election", value: proof(7, 2) });
   state.acknowledged = 9 as LogIndex;
   const stores = [7, 5].map((term) => ({ acknowledged: { term, index: 9 } }));
   t.deepEqual(mayStart(t, state, { kind: "replicated", certificate: shown }, stores), [false, true]);
