@@ -13,6 +13,7 @@ import type {
   ElectionProof,
   LogIndex,
   NodeId,
+  Ping,
   Point,
   Signature,
   Term,
@@ -112,6 +113,38 @@ export function append(
   return { kind: "appendEntries", header, entries, frame: Buffer.from(`AE ${term} ${prevIndex} ${requests}`) };
 }
 
+export function timeout(term: number, node: number): Event {
+  return { kind: "timeout", value: { term: term as Term, node: node as NodeId }, signature };
+}
+
+/** The RV of a candidate without a lock. */
+export function requestVote(term: number, candidate: number): Event {
+  const value = { term: term as Term, candidate: candidate as NodeId, lock: undefined };
+  return { kind: "requestVote", value: { ...value, timeout: timeoutCertificate(term) } };
+}
+
+export type Claims = Partial<Pick<Ping, "seeking" | "hears" | "hub" | "proof">>;
+
+/** A ping of `node`, which claims only what is given. The core does not read its receiver. */
+export function ping(term: number, node: number, claims: Claims = {}): Event {
+  const bare = { term: term as Term, node: node as NodeId, to: 0 as NodeId, proof: undefined };
+  return { kind: "ping", value: { ...bare, seeking: false, hears: false, hub: false, ...claims } };
+}
+
+/** All other validators connect, and announce pings unless they are among `older`. */
+export function greetAll(state: State, older: readonly number[] = []): State {
+  for (const node of state.validators.filter((id) => id !== state.config.self))
+    step(state, { kind: "greeted", node, throughLeaderFrom: 0, readsPings: !older.includes(node) });
+  return state;
+}
+
+/** The others show this node the timeout certificate of a term, and that they hear it. So it enters the term as a hub. */
+export function enterAsHub(state: State, term: number): Effect[] {
+  const claims: Claims = { hears: true, proof: { $case: "timeout", value: timeoutCertificate(term) } };
+  const others = state.validators.filter((node) => node !== state.config.self);
+  return others.flatMap((node) => step(state, ping(term, node, claims)));
+}
+
 export function ticks(state: State, count: number): Effect[] {
   return Array.from({ length: count }, () => step(state, { kind: "tick" })).flat();
 }
@@ -142,6 +175,11 @@ function shortOf(message: Outgoing): string {
           return `CV(${value.term}, ${value.index}) to ${to}`;
         case "timeout":
           return `TO(${value.term}) to ${to}`;
+        case "ping": {
+          const claims = (["seeking", "hears", "hub"] as const).filter((claim) => value[claim]);
+          const shown = value.proof === undefined ? [] : [`${value.proof.$case} proof`];
+          return `PING(${[value.term, ...claims, ...shown].join(", ")}) to ${to}`;
+        }
         case "requestVote":
           return `RV(${value.term}, lock ${value.lock?.index ?? 0}) to ${to}`;
         case "requestVoteResponse":
@@ -171,14 +209,10 @@ export function leading(changes: Partial<Config> = {}): State {
   return state;
 }
 
-/** All ask for a term in which node 0 has rank 0, and vote for it. */
+/** Node 0 enters a term in which it has rank 0, and a quorum votes for it. */
 export function elect(state: State, of: number): void {
   const term = of as Term;
-  for (const node of [1, 2, 3] as NodeId[]) step(state, { kind: "timeout", value: { term, node }, signature });
-  // After a failed election, node 0 calls the roll first.
-  if (state.role.kind !== "candidate")
-    for (const node of [1, 2] as NodeId[])
-      step(state, { kind: "timeout", value: { term: 1 as Term, node }, signature });
+  enterAsHub(state, term);
   for (const voter of [0, 1, 2] as NodeId[]) {
     const lock = point(0, 0, genesis);
     const value = { term, voter, candidate: 0 as NodeId, lock, granted: true, voterLock: undefined };

@@ -11,11 +11,11 @@ import {
   chainAfter,
   commands,
   core,
+  enterAsHub,
   following,
   genesis,
   messages,
   proof,
-  signature,
 } from "./bench.ts";
 
 const ten = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
@@ -23,10 +23,7 @@ const start = 0 as LogIndex;
 const lock = certificate(1, 10, chainAfter(core(), 0, genesis, commands(ten, 1)));
 
 function askForVotes(state: State): string[] {
-  const effects = [1, 2, 3].flatMap((node) =>
-    step(state, { kind: "timeout", value: { term: 4 as Term, node: node as NodeId }, signature }),
-  );
-  return messages(effects).filter((text) => text.startsWith("RV("));
+  return messages(enterAsHub(state, 4)).filter((text) => text.startsWith("RV("));
 }
 
 const cases = [

@@ -43,5 +43,5 @@ test("the loop lets a cluster of one elect itself, and commit a command", async 
     },
   );
   t.is(applied, 1);
-  t.deepEqual([...new Set(synced)], ["term", "vote", "append", "acknowledged", "lock", "commit"]);
+  t.deepEqual([...new Set(synced)], ["term", "termProof", "vote", "append", "acknowledged", "lock", "commit"]);
 });

@@ -14,6 +14,7 @@ import {
   commands,
   config,
   core,
+  enterAsHub,
   genesis,
   leading,
   messages,
@@ -133,8 +134,7 @@ test("the entries up to a lock also come in parts, from the log and from the dis
   t.is(voter.displaced.length, 1);
 
   const candidate = core({ bounds });
-  for (const node of [1, 2, 3] as NodeId[])
-    step(candidate, { kind: "timeout", value: { term: 4 as Term, node }, signature });
+  enterAsHub(candidate, 4);
   const refusal = { term: 4 as Term, voter: 1 as NodeId, candidate: 0 as NodeId, lock: point(0, 0, genesis) };
   const value = { ...refusal, granted: false, voterLock: lock };
   let effects = step(candidate, { kind: "requestVoteResponse", value, signature });
@@ -155,8 +155,7 @@ test("the entries up to a lock also come in parts, from the log and from the dis
 /** A candidate, and a function by which a voter refuses it with a lock at this index. */
 function refused() {
   const state = core({ bounds });
-  for (const node of [1, 2, 3] as NodeId[])
-    step(state, { kind: "timeout", value: { term: 4 as Term, node }, signature });
+  enterAsHub(state, 4);
   const lockAt = (index: number) =>
     certificate(1, index, chainAfter(state, 0, genesis, commands(requestsTo(index), 1)));
   const refuse = (voter: number, index: number): string[] => {
@@ -205,8 +204,7 @@ test("a new leader drops entries above its lock and beyond the limit", (t) => {
     const lock =
       lockIndex === 0 ? undefined : certificate(1, lockIndex, hashAt(old.tail, lockIndex as LogIndex) ?? genesis);
     const state = core({ bounds }, { term: 1 as Term, tail: old.tail.segments, lock });
-    for (const node of [1, 2, 3] as NodeId[])
-      step(state, { kind: "timeout", value: { term: 4 as Term, node }, signature });
+    enterAsHub(state, 4);
     const at = point(lock?.term ?? 0, lockIndex, lock?.hash ?? genesis);
     for (const voter of [0, 1, 2] as NodeId[]) {
       const grant = { term: 4 as Term, voter, candidate: 0 as NodeId, lock: at, granted: true, voterLock: undefined };

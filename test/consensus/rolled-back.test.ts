@@ -1,10 +1,10 @@
 import test from "ava";
-import { enterTerm } from "../../consensus/terms/election.ts";
 import { forgottenIn } from "../../consensus/rolled-back.ts";
 import type { State } from "../../consensus/state.ts";
+import { enterTerm } from "../../consensus/terms/election.ts";
 import type { Durable } from "../../wire/durable.ts";
-import type { NodeId, Term } from "../../wire/types.ts";
-import { append, certificate, commands, core, genesis, point, proof } from "./bench.ts";
+import type { NodeId, Term, TermProof } from "../../wire/types.ts";
+import { append, certificate, commands, core, genesis, ping, point, proof, timeoutCertificate } from "./bench.ts";
 
 /** Certificates of the bench are signed by nodes 1, 2 and 3. */
 const member = (durable: Partial<Durable>, self = 1): State => core({ self: self as NodeId }, durable);
@@ -54,7 +54,7 @@ test("a replication certificate with an acknowledgement of its own that it does 
 
 test("a node that has entered later terms since its start still knows what it has acknowledged", (t) => {
   const state = member(in5(7));
-  for (const term of [6, 8]) enterTerm(state, term as Term, undefined);
+  for (const term of [6, 8]) enterTerm(state, { $case: "timeout", value: timeoutCertificate(term) });
   const shown = (term, index) => inLock(state, term, index)[0];
   t.deepEqual([shown(4, 9), shown(5, 7)], ["nothing", "nothing"]);
   t.is(shown(5, 8), "its acknowledgement of index 8 in term 5");
@@ -89,4 +89,18 @@ test("certificates that a leader passes on show forgotten votes too", (t) => {
   t.is(inPassed("replicated", 8), "its acknowledgement of index 8 in term 5");
   t.is(inPassed("committed", 6), undefined);
   t.is(inPassed("committed", 7), "its vote to commit index 7 in term 5");
+});
+
+test("the proof in a ping shows forgotten votes too, but a TO promises nothing", (t) => {
+  const state = member({ ...in5(7), lock: certificate(5, 6, genesis) });
+  const inPing = (shown: TermProof): string | undefined =>
+    forgottenIn(state, ping(shown.value.term, 2, { proof: shown }))?.text;
+  t.is(forgottenIn(state, ping(6, 2)), undefined);
+  t.is(inPing({ $case: "timeout", value: timeoutCertificate(6) }), undefined);
+  t.is(inPing({ $case: "election", value: proof(5, 2) }), undefined);
+  t.is(inPing({ $case: "election", value: proof(6, 2) }), "its vote for node 2 in term 6");
+  t.is(inPing({ $case: "replication", value: certificate(5, 7, genesis) }), undefined);
+  t.is(inPing({ $case: "replication", value: certificate(6, 1, genesis) }), "its acknowledgement of index 1 in term 6");
+  t.is(inPing({ $case: "commit", value: certificate(5, 6, genesis) }), undefined);
+  t.is(inPing({ $case: "commit", value: certificate(6, 1, genesis) }), "its vote to commit index 1 in term 6");
 });

@@ -12,43 +12,45 @@ const {
   certificate,
   commands,
   core,
+  enterAsHub,
   following,
   genesis,
   leading,
   messages,
   point,
   proof,
+  requestVote,
   signature,
   ticks,
+  timeout,
   validatorsOf,
 } = bench;
 
-const timeout = (term: number, node: number) =>
-  ({ kind: "timeout", value: { term: term as Term, node: node as NodeId }, signature }) as const;
-
-test("when the (f+1)-th highest term in others' newest TOs is above the current one, it sends a TO for it too", (t) => {
+test("a node without a leader asks for the next term once f+1 others ask for it", (t) => {
   const state = core();
-  t.deepEqual(messages(step(state, timeout(3, 1))), []);
-  t.deepEqual(messages(step(state, timeout(5, 2))), ["TO(3) to everyone"]);
+  t.deepEqual(messages(step(state, timeout(1, 1))), []);
+  t.deepEqual(messages(step(state, timeout(1, 2))), ["TO(1) to everyone"]);
 });
 
 test("a TO received longer than a timeout ago no longer counts towards joining", (t) => {
   for (const [age, joins] of [
-    [50, true],
-    [70, false],
+    [60, true],
+    [61, false],
   ] as const) {
     const state = following(1, 1);
-    step(state, timeout(9, 2));
+    step(state, timeout(2, 2));
     for (let tick = 1; tick <= age; tick++) {
-      if (tick % 5 === 0) step(state, append(state, 1, 1, []));
+      // The last heartbeat comes one shortest timeout before the end: the node then sees no progress, but its timer has not fired.
+      if (tick === age - 49) step(state, append(state, 1, 1, []));
       step(state, { kind: "tick" });
     }
-    t.is(messages(step(state, timeout(9, 3))).includes("TO(9) to everyone"), joins, `after ${age} ticks`);
+    t.is(state.askedTick, undefined);
+    t.is(messages(step(state, timeout(2, 3))).includes("TO(2) to everyone"), joins, `after ${age} ticks`);
   }
 });
 
-test("Q TOs for one term let a node enter it; the validator of rank 0 becomes a candidate at once", (t) => {
-  const state = core();
+test("Q TOs for the next term let a node enter it; the validator of rank 0 becomes a candidate at once", (t) => {
+  const state = following(3, 1);
   step(state, timeout(4, 1));
   step(state, timeout(4, 2));
   const effects = step(state, timeout(4, 3));
@@ -61,22 +63,12 @@ test("Q TOs for one term let a node enter it; the validator of rank 0 becomes a 
 
 test("a voter holds its vote back until the candidate's rank is due, and gives one vote in a term", (t) => {
   const state = core();
-  const ask = (candidate: number) =>
-    ({
-      kind: "requestVote",
-      value: {
-        term: 2 as Term,
-        candidate: candidate as NodeId,
-        lock: undefined,
-        timeout: bench.timeoutCertificate(2),
-      },
-    }) as const;
   // In term 2 the ranks are: node 2 first, then 3, 0, 1.
-  t.deepEqual(messages(step(state, ask(3))), []);
-  // The failed term has doubled the delay. Node 2 gets a head start too, since this node has learned of the term from a later rank.
-  t.deepEqual(messages(ticks(state, 25 + 5)), []);
+  t.deepEqual(messages(step(state, requestVote(2, 3))), []);
+  // The node seeks after a turn of 12.5 ticks, and hears no lower rank. The failed term has doubled the delay of 3 ticks.
+  t.deepEqual(messages(ticks(state, 18)), []);
   t.deepEqual(messages(ticks(state, 1)), ["RVR(2, granted, lock 0) to 3, once durable"]);
-  t.deepEqual(messages(step(state, ask(2))), ["RVR(2, refused, lock 0) to 2, once durable"]);
+  t.deepEqual(messages(step(state, requestVote(2, 2))), ["RVR(2, refused, lock 0) to 2, once durable"]);
 });
 
 test("a candidate whose lock is below the voter's gets the voter's lock certificate instead", (t) => {
@@ -97,7 +89,7 @@ test("a refused candidate fetches the missing entries by SYNC and asks again wit
   step(donor, append(donor, 1, 1, [1, 2]));
   const lock = certificate(1, 2, lastHash(donor.tail));
   const state = core();
-  for (const node of [1, 2, 3]) step(state, timeout(4, node));
+  enterAsHub(state, 4);
   const refusal = {
     term: 4 as Term,
     voter: 2 as NodeId,
@@ -125,7 +117,7 @@ test("a refused candidate fetches the missing entries by SYNC and asks again wit
 
 test("a leader opens its term with an AE that carries the proof of its election", (t) => {
   const state = core();
-  for (const node of [1, 2, 3]) step(state, timeout(4, node));
+  enterAsHub(state, 4);
   const grant = (voter: number) =>
     step(state, {
       kind: "requestVoteResponse",
@@ -257,7 +249,7 @@ test("entries that a new leader's log displaces are kept while the lock lies on 
   step(state, append(state, 2, 2, [7], { prevIndex: 0, prevHash: genesis, proof: proof(2, 2) }));
   t.is(Number(lastIndex(state.tail)), 1);
   t.is(state.displaced.length, 1);
-  for (const node of [1, 2, 3]) step(state, timeout(4, node));
+  enterAsHub(state, 4);
   t.is(state.role.kind, "candidate");
   t.is(Number(lastIndex(state.tail)), 2);
   t.deepEqual(lastHash(state.tail), locked);
@@ -330,28 +322,27 @@ test("heartbeats without progress do not keep a leader in office, and the reques
     if (tick % 5 === 0) step(state, append(state, 1, 1, []));
     if (messages(step(state, { kind: "tick" })).includes("TO(2) to everyone")) asked.push(tick);
   }
-  const gaps = asked.map((tick, at) => tick - (asked[at - 1] ?? 0));
-  t.true(gaps.length >= 6);
-  t.true(gaps.every((gap) => gap >= 50 && gap <= 61));
+  const [first = 0, ...repeats] = asked;
+  t.true(first >= 50 && first <= 60, `first at tick ${first}`);
+  t.true(repeats.length >= 34);
+  t.true(
+    repeats.every((tick, at) => tick - (asked[at] ?? 0) <= 10),
+    "as often as pings",
+  );
 });
 
-test("each term that is entered without progress has twice the time, and silence between nodes doubles nothing", (t) => {
-  const state = following(1, 1);
-  const ticksUntilAsked = (term: number): number => {
-    for (let tick = 1; ; tick++)
-      if (messages(step(state, { kind: "tick" })).includes(`TO(${term}) to everyone, once durable`)) return tick;
-  };
+test("each term that is entered without progress has one timeout more, up to 64; silence between nodes adds nothing", (t) => {
+  const state = core({ electionTimeoutTicksMax: 50 });
+  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
   step(state, { kind: "commands", entries: commands([1]) });
   ticks(state, 10_000);
-  for (const [term, least] of [
-    [2, 100],
-    [3, 200],
-    [4, 400],
-  ] as const) {
-    for (const node of [1, 2, 3]) step(state, timeout(term, node));
-    t.is(state.term, term as Term);
-    const waited = ticksUntilAsked(term + 1);
-    t.true(waited >= least && waited <= least * 1.21, `term ${term}: ${waited}`);
+  for (let failed = 1; failed <= 65; failed++) {
+    for (const node of [1, 2, 3]) step(state, timeout(failed + 1, node));
+    t.is(Number(state.term), failed + 1);
+    const asks = (): boolean => messages(ticks(state, 1)).includes(`TO(${failed + 2}) to everyone, once durable`);
+    let waited = 1;
+    while (waited < 10_000 && !asks()) waited++;
+    t.is(waited, 50 * Math.min(failed + 1, 64), `after ${failed} failed terms`);
   }
 });
 

@@ -8,7 +8,7 @@ import type { Digest, LogIndex, NodeId } from "../../wire/types.ts";
 import { append, certificate, commands, core, genesis, leading, messages, proof, signature, ticks } from "./bench.ts";
 
 const greet = (state: State, node: number, throughLeaderFrom: number) =>
-  messages(step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom }));
+  messages(step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom, readsPings: true }));
 
 /** Node 0 under leader 1, with the `throughLeaderFrom` of all four nodes. */
 function follower([throughLeaderFrom = 0, ...ofPeers]: number[]): State {
