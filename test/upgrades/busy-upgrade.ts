@@ -54,6 +54,9 @@ async function upgrade(t: ExecutionContext, released: string, rules: number, lay
   writeFileSync(at("disclosure.json"), await old.juno("deal", "disclose", deal.id, "--step", "1"));
 
   await upgradeNodes(t, running, users, rules);
+  // The leader also goes back once, with its store.
+  const leader = await running.cluster.leader();
+  for (const entry of [old.entry, junoEntry]) await replaceNode(t, running, users, leader, entry);
   for (const node of [0, 1, 2, 3]) t.like(await eventually("a status", () => running.cluster.status(node)), { layout });
   // North's gateway also goes back once.
   for (const [party, entry] of [
@@ -97,10 +100,11 @@ function imported(added: number, present: number): string {
 
 async function upgradeNodes(
   t: ExecutionContext,
-  { cluster, juno, nodeSettings }: OldCluster,
+  running: OldCluster,
   users: readonly User<unknown>[],
   rules: number,
 ): Promise<void> {
+  const { cluster, juno } = running;
   for (const left = new Set([0, 1, 2, 3]); left.size > 0; ) {
     const leader = await cluster.leader();
     const node = [...left].find((one) => one !== leader) ?? leader;
@@ -108,19 +112,31 @@ async function upgradeNodes(
       await t.throwsAsync(juno("rules", String(newestRules)), {
         message: new RegExp(`node${node} (would stop|did not report)`),
       });
-    const stopped = cluster.processes[node];
-    const ended = sleep(headStartMs).then(() => cluster.end(node, "SIGTERM"));
-    t.is(await underLoad(users, ended), 0, stopped?.output);
-    const { commitIndex } = await eventually("a status", () => cluster.status((node + 1) % 4));
-    cluster.start(node, { ...nodeSettings, ...newSettings });
-    const caughtUp = eventually(`node${node} to catch up`, async () => {
-      const row = (await juno("status", "--timeout", "60")).split("\n").find((line) => line.startsWith(`node${node} `));
-      const cells = row?.split(/ +/) ?? [];
-      return (cells.includes(junoVersion()) && Number(cells[4]) > commitIndex) || undefined;
-    });
-    await underLoad(users, caughtUp);
+    await replaceNode(t, running, users, node, junoEntry);
     left.delete(node);
   }
+}
+
+/** Stops a node, starts this program in its place, and waits until it has caught up. */
+async function replaceNode(
+  t: ExecutionContext,
+  { cluster, juno, nodeSettings }: OldCluster,
+  users: readonly User<unknown>[],
+  node: number,
+  entry: string,
+): Promise<void> {
+  const isNew = entry === junoEntry;
+  const stopped = cluster.processes[node];
+  const ended = sleep(headStartMs).then(() => cluster.end(node, "SIGTERM"));
+  t.is(await underLoad(users, ended), 0, stopped?.output);
+  const { commitIndex } = await eventually("a status", () => cluster.status((node + 1) % 4));
+  cluster.start(node, { ...nodeSettings, ...(isNew && newSettings) }, entry);
+  const caughtUp = eventually(`node${node} to catch up`, async () => {
+    const row = (await juno("status", "--timeout", "60")).split("\n").find((line) => line.startsWith(`node${node} `));
+    const cells = row?.split(/ +/) ?? [];
+    return (cells.includes(junoVersion()) === isNew && Number(cells[4]) > commitIndex) || undefined;
+  });
+  await underLoad(users, caughtUp);
 }
 
 /** Each version imports the first file again, and then a new one. Returns the number of postings. */

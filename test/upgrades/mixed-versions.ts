@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
-import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 import { testWith, unpackReleased } from "./released.ts";
 
 /** Declares the test. The cluster runs `rules`, which the release must know. */
@@ -58,5 +58,14 @@ async function runMixed(t: ExecutionContext, released: string, rules: number): P
     await cluster.agreement();
   }
   t.is(leadersOld.size, 2);
+  // New nodes ping while their leader is frozen. An old node would refuse a ping as malformed.
+  const frozen = cluster.processes[leader]?.child;
+  frozen?.kill("SIGSTOP");
+  t.true((await client.send(`CreateAccount a${sent++}`)).ok);
+  frozen?.kill("SIGCONT");
+  for (const node of [1, 3]) {
+    const { rejects } = await eventually("a status", () => cluster.status(node));
+    t.false("malformed or non-canonical message" in rejects, JSON.stringify(rejects));
+  }
   t.true((await cluster.agreement()).commitIndex >= sent);
 }
