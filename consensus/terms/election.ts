@@ -1,6 +1,6 @@
 /**
  * How a term begins and its leader is elected: candidates by rank, votes by lock. timeouts.ts has the step before.
- * Source: docs/internals/elections.md, Election.
+ * Source: docs/internals/elections.md, Entering, Standing, Votes.
  */
 import { endorsementsOf } from "../../wire/certificate.ts";
 import {

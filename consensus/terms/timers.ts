@@ -67,14 +67,17 @@ export function scaled(state: State, ticks: number): number {
   return state.backoff === 0 ? ticks : ticks * Math.min(state.failedTerms + 1, scaleMax);
 }
 
-/** The time that a candidate leaves to one that comes before it: enough for an election, while three more fit into a term. */
+/** A turn, in shortest election timeouts: enough for one election, while three more fit into a term. */
+const turnPart = 1 / 4;
+/** The time between two pings. A ping counts for the shortest election timeout, so a few in a row may get lost. */
+const pingPart = 1 / 5;
+
 export function turnTicks({ config }: State): number {
-  return config.electionTimeoutTicksMin / 4;
+  return turnPart * config.electionTimeoutTicksMin;
 }
 
-/** The time between two pings. A ping counts for the shortest election timeout, so four in a row may get lost. */
 export function pingTicks({ config }: State): number {
-  return config.electionTimeoutTicksMin / 5;
+  return pingPart * config.electionTimeoutTicksMin;
 }
 
 /** Mulberry32, in [0, 1). Only timers use it, so its quality matters little, but it has to be reproducible. */
