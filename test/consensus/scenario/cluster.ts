@@ -22,13 +22,13 @@ import { agreementOnCommit, createChainBook, hashChain } from "../../sim/invaria
 import { electionSafety, oneChainPerTermAck, oneVotePerTerm } from "../../sim/invariants/votes.ts";
 import { createMembership } from "../../sim/membership.ts";
 import { calm } from "../../sim/options.ts";
-import { boot, crash, createNode, deliverFrame, type SimNode } from "../../sim/sim-node.ts";
+import { beginStop, boot, crash, createNode, deliverFrame, postNow, type SimNode } from "../../sim/sim-node.ts";
 import type { Invariant } from "../../sim/world.ts";
 import { type Client, clientId, clientPublicKey, createClient } from "./client.ts";
 import { createNarrator } from "./narrator.ts";
 import { createNetwork, type InFlight, type Network } from "./network.ts";
 import { bodyOf, putInFlight, type State, surroundingsOf } from "./surroundings.ts";
-import { createWords, shortNames, type Words } from "./words.ts";
+import { createWords, type Words } from "./words.ts";
 
 export type Cluster = {
   readonly nodes: readonly SimNode[];
@@ -51,6 +51,16 @@ export type Cluster = {
   readonly freeDisk: (node: SimNode) => void;
   readonly crash: (node: SimNode) => void;
   readonly restart: (node: SimNode) => void;
+  /** From now on, messages of this kind are sent and lost without a line. */
+  readonly hide: (shortName: string) => void;
+  /** The node handles an orderly stop, and its process ends. */
+  readonly stop: (node: SimNode) => void;
+  /** The connection from a peer to a node closes. */
+  readonly disconnect: (peer: SimNode, node: SimNode) => void;
+  /** From now on the node neither announces pings nor sends any, like version 0.12. Its other rules are today's. */
+  readonly makeOlder: (node: SimNode) => void;
+  /** An older node restarts as today's version. Its store has no proof of its term. */
+  readonly upgrade: (node: SimNode) => void;
 };
 
 /** A cluster that has just been started; `tell` is given each thing that happens, as one line. */
@@ -75,7 +85,7 @@ export function createCluster(crypto: SimCrypto, count: number, tell: (line: str
       settle(state);
     },
     deliver: (messages) => {
-      for (const message of messages) deliver(state, message, tell);
+      for (const message of messages) deliver(state, message);
     },
     forge: (from, to, body) => forge(state, from, to, body),
     tick: (node) => {
@@ -88,12 +98,23 @@ export function createCluster(crypto: SimCrypto, count: number, tell: (line: str
       heldDisks.delete(node.id);
       if (state.disks.has(node.id)) sync(state, node);
     },
-    crash: (node) => {
-      crash(node);
-      state.disks.delete(node.id);
-      state.narrator.stepped(node);
-    },
+    crash: (node) => end(state, node),
     restart: (node) => start(state, node),
+    hide: (shortName) => state.narrator.hidden.add(shortName),
+    stop: (node) => {
+      beginStop(node);
+      settle(state);
+      end(state, node);
+    },
+    disconnect: (peer, node) => {
+      postNow(node, { to: "consensus", mail: { kind: "disconnected", node: peer.id } });
+      settle(state);
+    },
+    makeOlder: (node) => {
+      state.older.add(node.id);
+      exchangeGreetings(state, node);
+    },
+    upgrade: (node) => upgrade(state, node),
   };
 }
 
@@ -128,6 +149,7 @@ function createState(crypto: SimCrypto, count: number, tell: (line: string) => v
     applied: new Map(),
     ready: [],
     clocks: new Map(),
+    older: new Set(),
     heldDisks: new Set(),
     disks: new Map(),
   };
@@ -179,6 +201,32 @@ function start(state: State, node: SimNode): void {
   boot(node, surroundingsOf(state, node.id), nodeSeed(node.id));
   state.narrator.stepped(node);
   settle(state);
+  // A node starts as if all peers had announced pings.
+  if (state.older.size > 0) exchangeGreetings(state, node);
+}
+
+function end(state: State, node: SimNode): void {
+  crash(node);
+  state.disks.delete(node.id);
+  state.narrator.stepped(node);
+}
+
+function upgrade(state: State, node: SimNode): void {
+  if (!state.older.has(node.id)) throw new Error(`n${node.id} is not older`);
+  end(state, node);
+  start(state, node);
+  state.older.delete(node.id);
+  exchangeGreetings(state, node);
+}
+
+/** Two nodes ping each other only if neither is older. */
+function exchangeGreetings(state: State, node: SimNode): void {
+  for (const peer of state.world.nodes.filter(({ id }) => id !== node.id)) {
+    const greeting = { throughLeaderFrom: 0, readsPings: !state.older.has(node.id) && !state.older.has(peer.id) };
+    postNow(peer, { to: "consensus", mail: { kind: "greeted", node: node.id, ...greeting } });
+    postNow(node, { to: "consensus", mail: { kind: "greeted", node: peer.id, ...greeting } });
+  }
+  settle(state);
 }
 
 function sync(state: State, node: SimNode): void {
@@ -189,11 +237,11 @@ function sync(state: State, node: SimNode): void {
   settle(state);
 }
 
-function deliver(state: State, message: InFlight, tell: (line: string) => void): void {
+function deliver(state: State, message: InFlight): void {
   const { from, to, kind, frame } = message;
   const node = state.world.nodes[to];
   if (node?.actors === undefined || !state.network.passes(message)) {
-    tell(`lost: ${shortNames[kind]} n${from} -> n${to}`);
+    state.narrator.lost(from, to, kind);
     return;
   }
   deliverFrame(node, "peer", from, frame.slice());

@@ -46,7 +46,7 @@ const commands: Readonly<Record<string, Command>> = {
   timeout: (cluster, [which]) => {
     for (const node of nodesOf(cluster, which)) tickToDeadline(cluster, node);
   },
-  deliver: (cluster, words) => (words[0] === "all" ? deliverAll(cluster) : deliver(cluster, words)),
+  deliver: (cluster, words) => (words[0] === "all" ? deliverAll(cluster, words.slice(1)) : deliver(cluster, words)),
   drop: (cluster, words) => cluster.network.remove(some(cluster, words)),
   copy: (cluster, words) => some(cluster, words).forEach(cluster.network.add),
   reverse: (cluster, words) => cluster.network.reverse(some(cluster, words)),
@@ -66,12 +66,26 @@ const commands: Readonly<Record<string, Command>> = {
     );
   },
   block: (cluster, words) => cluster.network.block(selectionOf(cluster, words)),
+  hide: (cluster, [kinds = ""]) => selectionOf(cluster, [kinds]).kinds?.forEach(cluster.hide),
   heal: (cluster) => cluster.network.heal(),
   hold: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.holdDisk),
   sync: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.sync),
   free: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.freeDisk),
   crash: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.crash),
   restart: (cluster, [which]) => nodesOf(cluster, which).forEach(restart(cluster)),
+  stop: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.stop),
+  older: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.makeOlder),
+  upgrade: (cluster, [which]) => nodesOf(cluster, which).forEach(cluster.upgrade),
+  run: (cluster, [which, times]) => {
+    const nodes = nodesOf(cluster, which);
+    for (let left = whole(times, 1, 10_000); left > 0; left--) {
+      nodes.forEach(cluster.tick);
+      deliverAll(cluster, []);
+    }
+  },
+  disconnect: (cluster, [from, to]) => {
+    for (const node of nodesOf(cluster, to)) cluster.disconnect(nodeOf(cluster, from), node);
+  },
   state: (cluster, [which], tell) => {
     for (const node of nodesOf(cluster, which ?? "*")) {
       tell(describeNode(node, cluster.words, cluster.applied.get(node.id) ?? []));
@@ -101,10 +115,11 @@ function tickToDeadline(cluster: Cluster, node: SimNode): void {
   for (let left = core.deadlineTick - core.tick; left > 0; left--) cluster.tick(node);
 }
 
-/** Oldest first, and what is sent in answer too, until nothing is in flight. */
-function deliverAll(cluster: Cluster): void {
+/** Oldest first, and what is sent in answer too, until nothing that the words select is in flight. */
+function deliverAll(cluster: Cluster, words: readonly string[]): void {
+  const selection = { ...selectionOf(cluster, words), one: true };
   for (let count = 0; count < deliveriesMax; count++) {
-    const [oldest] = cluster.network.selected({ kinds: undefined, from: undefined, to: undefined, one: true });
+    const [oldest] = cluster.network.selected(selection);
     if (oldest === undefined) return;
     cluster.network.remove([oldest]);
     cluster.deliver([oldest]);

@@ -1,5 +1,5 @@
 /** One line that says how a node stands: role, term, vote, lock, log. */
-import { commitIndexOf, type Role } from "../../../consensus/state.ts";
+import { commitIndexOf, leaderOf, type Role } from "../../../consensus/state.ts";
 import type { SimNode } from "../../sim/sim-node.ts";
 import type { Words } from "./words.ts";
 
@@ -8,6 +8,7 @@ export function describeNode({ id, actors, disk }: SimNode, words: Words, applie
   const { core } = actors.consensus;
   const { role, term, vote, lock, tail, displaced, pool, pendingCommit, pendingReplication } = core;
   const parts = [`n${id} ${roleOf(role)}, term ${term}`];
+  if (core.hubTick !== undefined && leaderOf(core) === undefined) parts.push("hub");
   if (vote !== undefined) parts.push(`vote for n${vote.candidate}`);
   if (lock !== undefined) parts.push(`lock ${words.point(lock)}`);
   parts.push(`commit ${words.chain(commitIndexOf(core), tail.baseHash)}`);

@@ -1,7 +1,8 @@
 /** Messages that a liar signs, written as the outputs write them. */
 import { hash } from "node:crypto";
 import { chainer, leafHash } from "../../../wire/chain.ts";
-import type { Body, Digest, Entry, LogIndex, NodeId, Point, Term } from "../../../wire/types.ts";
+import { quorumOf } from "../../../wire/quorum.ts";
+import type { Body, Digest, Entry, LogIndex, NodeId, Point, Signature, Term } from "../../../wire/types.ts";
 import type { Cluster } from "./cluster.ts";
 
 const sha256 = (bytes: Uint8Array): Uint8Array => hash("sha256", bytes, "buffer");
@@ -11,11 +12,14 @@ const patterns = {
   vote: /^(AER|CV) t(\d+) (#.+)$/,
   nack: /^NACK t(\d+) last (#.+) commit #(\d+)$/,
   timeout: /^TO t(\d+)$/,
+  ping: /^PING t(\d+)( seeking)?( hears)?( hub)?(, TC)? for n(\d+)$/,
   grant: /^RVR t(\d+) grants n(\d+) at lock (none|t\d+ #.+)$/,
 } as const;
 
 /** The body that `text` describes, of a message by `node`; undefined where it describes none that can be forged. */
 export function forgedBody(cluster: Cluster, node: NodeId, text: string): Body | undefined {
+  const ping = patterns.ping.exec(text);
+  if (ping !== null) return forgedPing(cluster, node, ping);
   const append = patterns.appendEntries.exec(text);
   if (append !== null) {
     const [, term = "", prev = "", entries = ""] = append;
@@ -54,6 +58,17 @@ export function forgedBody(cluster: Cluster, node: NodeId, text: string): Body |
     voterLock: undefined,
   };
   return { $case: "requestVoteResponse", value };
+}
+
+/** The liar lacks the others' keys, so the signatures in its timeout certificate are made up. */
+function forgedPing({ nodes }: Cluster, node: NodeId, words: RegExpExecArray): Body {
+  const [, termText, seeking, hears, hub, certificate, to] = words;
+  const term = Number(termText) as Term;
+  const signature = new Uint8Array(64).fill(1) as Signature;
+  const endorsements = nodes.slice(0, quorumOf(nodes.length)).map(({ id }) => ({ node: id, signature }));
+  const proof = certificate === undefined ? undefined : ({ $case: "timeout", value: { term, endorsements } } as const);
+  const claims = { seeking: seeking !== undefined, hears: hears !== undefined, hub: hub !== undefined };
+  return { $case: "ping", value: { term, node, to: Number(to) as NodeId, ...claims, proof } };
 }
 
 /** `#2 b@1`, as it was shown before; where it never was, a chain that nobody has. */

@@ -1,14 +1,17 @@
 /** Tells what happens in a scenario, one line for each thing: what nodes send, write, note, lock, commit and refuse. */
 import { commitIndexOf } from "../../../consensus/state.ts";
 import type { Write } from "../../../wire/durable.ts";
-import { type Body, type NodeId, sameBytes } from "../../../wire/types.ts";
+import { type Body, type BodyCase, type NodeId, sameBytes } from "../../../wire/types.ts";
 import type { SimNode } from "../../sim/sim-node.ts";
 import type { Network } from "./network.ts";
-import type { Words } from "./words.ts";
+import { shortNames, type Words } from "./words.ts";
 
 export type Narrator = {
+  /** The short names of the messages that get no line. */
+  readonly hidden: Set<string>;
   readonly sent: (from: NodeId, to: NodeId, frame: Uint8Array, body: Body) => void;
   readonly forged: (from: NodeId, to: NodeId, frame: Uint8Array, body: Body) => void;
+  readonly lost: (from: NodeId, to: NodeId, kind: BodyCase) => void;
   readonly replied: (from: NodeId, body: Body) => void;
   /** Called before the disk takes them. */
   readonly written: (node: NodeId, writes: readonly Write[]) => void;
@@ -22,9 +25,11 @@ export type Narrator = {
 type Seen = { readonly lock: string; readonly commit: number; readonly refused: number };
 
 export function createNarrator(words: Words, network: Network, tell: (line: string) => void): Narrator {
-  /** One frame to several nodes is one line. */
+  /** One frame to several nodes is one line, and so are pings that differ only in their receiver. */
   let pending: { start: string; frame: Uint8Array; to: string[]; lost: string[] } | undefined;
   const seen = new Map<NodeId, Seen>();
+  const hidden = new Set<string>();
+  const isShown = (kind: BodyCase): boolean => !hidden.has(shortNames[kind] ?? "");
 
   function flush(): void {
     if (pending === undefined) return;
@@ -40,10 +45,12 @@ export function createNarrator(words: Words, network: Network, tell: (line: stri
   }
 
   function send(verb: string, from: NodeId, to: NodeId, frame: Uint8Array, body: Body): void {
+    if (!isShown(body.$case)) return;
     const start = `n${from} ${verb} ${words.body(body)}`;
     const kind = body.$case;
     const again = pending?.to.includes(`n${to}`) || pending?.lost.includes(`n${to}`);
-    if (pending === undefined || again || pending.start !== start || !sameBytes(pending.frame, frame)) {
+    const isAlike = pending?.start === start && (kind === "ping" || sameBytes(pending.frame, frame));
+    if (pending === undefined || again || !isAlike) {
       flush();
       pending = { start, frame, to: [], lost: [] };
     }
@@ -69,8 +76,12 @@ export function createNarrator(words: Words, network: Network, tell: (line: stri
   }
 
   return {
+    hidden,
     sent: (from, to, frame, body) => send("sends", from, to, frame, body),
     forged: (from, to, frame, body) => send("lies", from, to, frame, body),
+    lost: (from, to, kind) => {
+      if (isShown(kind)) say(`lost: ${shortNames[kind]} n${from} -> n${to}`);
+    },
     replied: (from, body) => say(`n${from} answers the client: ${words.body(body)}`),
     written: (node, writes) => say(`n${node} writes ${writes.flatMap(words.write).join("; ")}`),
     noted: (node, text) => say(`n${node}: ${text}`),

@@ -13,6 +13,7 @@ import {
   type Digest,
   type Entry,
   type LogIndex,
+  type Ping,
   type Point,
   sameBytes,
 } from "../../../wire/types.ts";
@@ -24,12 +25,16 @@ export const shortNames: Readonly<Partial<Record<BodyCase, string>>> = {
   nack: "NACK",
   commitVote: "CV",
   timeout: "TO",
+  ping: "PING",
   requestVote: "RV",
   requestVoteResponse: "RVR",
   relay: "RELAY",
   syncRequest: "SYNC?",
   syncResponse: "SYNC",
 };
+
+/** The short names of the certificates by which a node enters a term. */
+const proofNames = { timeout: "TC", election: "EP", replication: "RC", commit: "CC" } as const;
 
 export type Words = {
   /** Learns the chain hashes of entries behind a known hash, so that they can be named. */
@@ -142,6 +147,8 @@ function bodyText(words: State, { $case, value }: Body): string {
       return `NACK t${value.term} last ${chain(value.lastIndex, value.lastHash)} commit #${value.commitIndex}`;
     case "timeout":
       return `TO t${value.term}`;
+    case "ping":
+      return pingText(value);
     case "requestVote":
       return `RV t${value.term} lock ${point(value.lock)}`;
     case "requestVoteResponse": {
@@ -169,6 +176,12 @@ function bodyText(words: State, { $case, value }: Body): string {
   }
 }
 
+function pingText(ping: Ping): string {
+  const claims = (["seeking", "hears", "hub"] as const).filter((claim) => ping[claim]);
+  const shown = ping.proof === undefined ? "" : `, ${proofNames[ping.proof.$case]}`;
+  return `${[`PING t${ping.term}`, ...claims].join(" ")}${shown}`;
+}
+
 function evidenceText(words: State, { kind, accused, frames }: Evidence): string {
   const said = frames.map((frame) => {
     const opened = open(frame, words.cluster);
@@ -178,9 +191,10 @@ function evidenceText(words: State, { kind, accused, frames }: Evidence): string
 }
 
 function writeTexts(words: State, change: Write): string[] {
-  const { term, vote, lock, displaced, truncateAfter, append, acknowledged, commit } = change;
+  const { term, termProof, vote, lock, displaced, truncateAfter, append, acknowledged, commit } = change;
   const parts: string[] = [];
-  if (term !== undefined) parts.push(`term ${term}`);
+  if (term !== undefined)
+    parts.push(`term ${term}${termProof === undefined ? "" : ` by ${proofNames[termProof.$case]}`}`);
   if (vote !== undefined)
     parts.push(`vote t${vote.term} for n${vote.candidate} at lock ${pointText(words, vote.lock)}`);
   if (lock !== undefined) parts.push(`lock ${pointText(words, lock)}`);
