@@ -48,7 +48,7 @@ export function tellAll({ lair }: Stage, from: NodeId, body: Body, to?: readonly
 }
 
 /** The signature of a frame that is well formed. */
-export function signatureOf(lair: Lair, frame: Uint8Array): Signature | undefined {
+export function signatureOf(lair: Pick<Lair, "members">, frame: Uint8Array): Signature | undefined {
   const opened = open(frame, lair.members.cluster);
   return opened.ok ? opened.value.signature : undefined;
 }

@@ -11,17 +11,29 @@ import { wireBounds } from "../../consensus/bounds.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
 import { seal } from "../../wire/signature-input.ts";
-import type { Body, ClientId } from "../../wire/types.ts";
+import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";
+import type { PeerLair, PeerTricks } from "./adversary.ts";
 import { type Client, connect, createClient, receive, sendWishes, type Wish } from "./client.ts";
 import { rightClocks } from "./clocks.ts";
 import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { createDisk } from "./disk.ts";
 import { type NarrowLink, narrowLink } from "./narrow-link.ts";
+import { shutDown } from "./process-ends.ts";
 import { addInput, costsMs, createThread, paceOn, sendOut, spend, type Thread } from "./processors.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
-import { boot, createNode, deliverFrame, postNow, type SimNode, type Surroundings } from "./sim-node.ts";
+import {
+  boot,
+  type ConsensusActor,
+  closeConnection,
+  createNode,
+  deliverFrame,
+  greet,
+  postNow,
+  type SimNode,
+  type Surroundings,
+} from "./sim-node.ts";
 
 type Falsify = (body: Body) => Body | undefined;
 
@@ -60,6 +72,8 @@ export type ClosedLoopClusterOptions = {
   /** Leaders count on no work being done during a round: the baseline for consensus/pacing/round-work.ts. */
   readonly ignoresRounds?: boolean;
   readonly windowBatches?: number;
+  /** By node: the consensus actor of an older release, with which it begins. */
+  readonly olderConsensus?: (node: number) => ConsensusActor | undefined;
 };
 
 export type ClosedLoopCluster = {
@@ -77,6 +91,12 @@ export type ClosedLoopCluster = {
   readonly nodes: readonly SimNode[];
   readonly after: Schedule["after"];
   readonly corrupt: (node: number, hold: Hold) => void;
+  /** From now on, an adversary runs these nodes, and sees all frames between nodes. */
+  readonly surrender: (liars: readonly number[], start: (lair: PeerLair) => PeerTricks) => void;
+  /** Stops a node in an orderly way. Its process ends a millisecond later. */
+  readonly shutDown: (node: number) => void;
+  /** Starts a node that is down, with its disk. */
+  readonly start: (node: number) => void;
   /** The most terms that any node has seen end, by a planned hand-over and otherwise. */
   readonly ended: () => { planned: number; failed: number };
   /** Commands of the client without an answer. */
@@ -100,6 +120,8 @@ export type ClosedLoopCluster = {
 const checkMs = 0.02;
 /** The connection of client 0 to each node; peers' are numbered from 1. */
 const firstConnection = 100;
+/** Liars' further connections are numbered from here, above those of all clients. */
+const asideConnections = 1_000_000;
 
 const coreOf = ({
   timeoutScale = 1,
@@ -134,6 +156,7 @@ type State = {
   /** By node; empty without `processors`. */
   readonly threads: readonly Thread[];
   readonly frames: Record<Entrance, number>;
+  adversary?: PeerTricks & { readonly liars: readonly number[] };
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
@@ -146,7 +169,10 @@ export function createClosedLoopCluster(
   const members = simMembers(crypto, options.nodes ?? 4, clientCount);
   const schedule = createSchedule();
   const nodes = [...members.validators.keys()].map((id) =>
-    Object.assign(createNode(id, members), { disk: createDisk(members, "journal", wireBounds) }),
+    Object.assign(createNode(id, members), {
+      disk: createDisk(members, "journal", wireBounds),
+      olderConsensus: options.olderConsensus?.(id),
+    }),
   );
   const clients: Client[] = [];
   const link = (): NarrowLink => narrowLink(schedule, options.linkBitsPerSecond);
@@ -167,10 +193,7 @@ export function createClosedLoopCluster(
   };
 
   const around = surroundingsOf(state, apply);
-  for (const node of nodes) {
-    const name = nodeName(node.id);
-    boot(node, { ...around, random: seeded(options.seed ?? 1, name) }, seedFor(name));
-  }
+  for (const node of nodes) bootNode(state, around, node);
   for (let id = 0; id < clientCount; id++) addClient(state, id as ClientId);
   until(state, () => leaderOf(state) >= 0, 60_000);
 
@@ -181,6 +204,11 @@ export function createClosedLoopCluster(
     nodes,
     after: schedule.after,
     corrupt: (node, hold) => void state.holds.set(node, hold),
+    surrender: (liars, start) => {
+      state.adversary = { liars, ...start(lairOf(state, liars as NodeId[])) };
+    },
+    shutDown: (id) => shutDown(schedule, nodes[id] as SimNode, peersOf(state, id)),
+    start: (id) => restart(state, around, nodes[id] as SimNode),
     ended: () => {
       const most = (kind: "planned" | "failed") =>
         Math.max(...nodes.map(({ actors }) => actors?.consensus.core.endedTerms[kind] ?? 0));
@@ -195,6 +223,59 @@ export function createClosedLoopCluster(
     frames: () => ({ ...state.frames }),
     term: () => Math.max(...nodes.map(({ actors }) => actors?.consensus.core.term ?? 0)),
   };
+}
+
+function bootNode({ options }: State, around: Omit<Surroundings, "random">, node: SimNode): void {
+  const name = nodeName(node.id);
+  const stream = node.life === 0 ? name : `${name}, life ${node.life}`;
+  boot(node, { ...around, random: seeded(options.seed ?? 1, stream) }, seedFor(name));
+}
+
+function restart(state: State, around: Omit<Surroundings, "random">, node: SimNode): void {
+  bootNode(state, around, node);
+  for (const peer of peersOf(state, node.id)) greet(node, peer);
+  for (const client of state.clients) connect(client, node.id);
+}
+
+/** The nodes that get this node's frames. */
+function peersOf({ nodes, options }: State, id: number): SimNode[] {
+  return nodes.filter((peer) => peer.id !== id && !options.isBroken?.(id, peer.id));
+}
+
+function lairOf(state: State, liars: readonly NodeId[]): PeerLair {
+  const { members, nodes, schedule, options } = state;
+  return {
+    members,
+    cast: { liars },
+    choose: seeded(options.seed ?? 1, "adversary"),
+    sign: (signer, body) => signAs(state, signer, body),
+    send: (from, to, frame) => putOnLink(state, from, to, frame),
+    sendAside: (from, to, signer, frame) => putOnLink(state, from, to, frame, asideConnections + signer),
+    readsPings: (id) => nodes[id]?.olderConsensus === undefined,
+    later: schedule.after,
+    actors: (id) => nodes[id]?.actors,
+  };
+}
+
+function transmit(state: State, from: NodeId, to: NodeId, frame: Uint8Array): void {
+  const { adversary, members } = state;
+  const opened = adversary && open(splitHints(frame).envelope, members.cluster);
+  if (adversary === undefined || !opened?.ok) {
+    putOnLink(state, from, to, frame);
+    return;
+  }
+  const envelope = { from, to, copy: 0, frame, body: opened.value.body };
+  for (const said of adversary.liars.includes(from) ? adversary.rewrite(envelope) : [envelope])
+    putOnLink(state, from, said.to, said.frame);
+  adversary.overhear(envelope);
+}
+
+function putOnLink(state: State, from: number, to: number, frame: Uint8Array, connection = from + 1): void {
+  if (state.options.isBroken?.(from, to)) return;
+  const copy = frame.slice();
+  const arrive = () =>
+    hold(state, to, "in", { node: from }, copy, () => enterNode(state, to, "peer", connection, copy));
+  hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive));
 }
 
 function threadsOf(nodes: readonly SimNode[], schedule: Schedule, { processors }: ClosedLoopClusterOptions): Thread[] {
@@ -242,6 +323,7 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     tickMs: 10,
     core: coreOf(state.options),
     chunkCommandsMax: 2000,
+    readsPings: (id) => state.nodes[id]?.olderConsensus === undefined,
     throughLeader: votesThroughLeader ? [...members.validators.keys()] : [],
     load: {
       commandsWaitingMax: 20_000,
@@ -253,12 +335,9 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     },
     clock: rightClocks(schedule.now).read,
     remember: (durable) => durable,
-    transmit: (from, to, frame) => {
-      if (state.options.isBroken?.(from, to)) return;
-      const copy = frame.slice();
-      const arrive = () =>
-        hold(state, to, "in", { node: from }, copy, () => enterNode(state, to, "peer", from + 1, copy));
-      hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive));
+    transmit: (from, to, frame) => transmit(state, from, to, frame),
+    close: (node, connection) => {
+      if (connection >= asideConnections) schedule.after(0, () => closeConnection(node, connection));
     },
     reply: (from, connection, frame) => {
       const copy = shownBy(state, from, frame.slice());
@@ -276,19 +355,25 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     },
     onApply: () => undefined,
     onNote: () => undefined,
-    onForgotten: (_, what) => {
-      throw new Error(what);
+    onForgotten: ({ id }, what) => {
+      // A liar signs votes that its actors know nothing of.
+      if (!state.adversary?.liars.includes(id)) throw new Error(what);
     },
   };
 }
 
-function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Array): Uint8Array | undefined {
+function shownBy(state: State, node: number, frame: Uint8Array): Uint8Array | undefined {
+  const { liars, members } = state;
   const change = liars.get(node);
   if (change === undefined) return frame;
   const opened = open(splitHints(frame).envelope, members.cluster);
   const body = opened.ok ? change(opened.value.body) : undefined;
+  return body && signAs(state, node, body);
+}
+
+function signAs({ members, crypto }: State, node: number, body: Body): Uint8Array {
   const sign = (input: Uint8Array): Uint8Array => crypto.engine.sign(input, seedFor(nodeName(node)));
-  return body && seal(members.hash, body.$case, encodeSigned(members.cluster, node, body), sign);
+  return seal(members.hash, body.$case, encodeSigned(members.cluster, node, body), sign);
 }
 
 /** Takes a frame through the links of both ends. Clients are numbered from `firstConnection`, and their links have no limit. */

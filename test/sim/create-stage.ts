@@ -24,7 +24,7 @@ import { swarm } from "./options.ts";
 import { createSchedule } from "./schedule.ts";
 import { crash, createNode, type SimNode } from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
-import { arrive, atNode, type Ground, hear, put, type Stage, start, type Watchers } from "./stage.ts";
+import { arrive, atNode, type Ground, hear, put, putAside, type Stage, start, type Watchers } from "./stage.ts";
 import { seededTape } from "./tape.ts";
 import { createTrace } from "./trace.ts";
 import type { Invariant, World } from "./world.ts";
@@ -61,7 +61,6 @@ export function createStage(run: Run): Stage {
     operations,
   };
   const marks = createMarkers();
-  const invariants: readonly Invariant[] = [...allInvariants(), marks.watch, ...(run.watch ?? [])];
   const network = createNetwork({
     ...{ slots, options, schedule },
     choose: tape.stream("network"),
@@ -87,6 +86,7 @@ export function createStage(run: Run): Stage {
     ...{ members, cast, crypto, schedule, nodes, crash, start: startNode },
     choose: tape.stream("adversary"),
     put: (from, to, frame) => put(stage, from, to, frame),
+    putAside: (from, to, signer, frame) => putAside(stage, from, to, signer, frame),
     putAsClient: clients.put,
     noteSigned: clients.noteSigned,
   });
@@ -105,6 +105,7 @@ export function createStage(run: Run): Stage {
     intervals: ground.intervals,
     healMsMax: run.healMsMax ?? healMsMax,
     membership,
+    nodes,
     honest,
     clients,
     schedule,
@@ -115,6 +116,7 @@ export function createStage(run: Run): Stage {
     tell: operator.tell,
     onlyRemovedKnow: () => marks.count("only removed nodes have the newest change when faults end"),
   });
+  const invariants: readonly Invariant[] = [...allInvariants(), marks.watch, ending.watch, ...(run.watch ?? [])];
   const stage: Stage = {
     ...ground,
     ...{ trace, clients, world, invariants, network, cuts, faults, tricks, ending },

@@ -7,24 +7,27 @@
 import { standingOf } from "../../consensus/request-window.ts";
 import type { State as Core } from "../../consensus/state.ts";
 import { lastIndex } from "../../consensus/tail.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import { drawExiles } from "./exiles.ts";
 import type { Intervals } from "./intervals.ts";
-import { describeLinks, drawLinkSet, hubsOf, idsOf, reachedFrom } from "./link-sets.ts";
+import { describeLinks, drawLinkSet, hubsOf, idsOf, type LinkSet, reachedFrom } from "./link-sets.ts";
 import type { Membership } from "./membership.ts";
 import type { Network } from "./network.ts";
 import type { Options } from "./options.ts";
-import type { Random } from "./random.ts";
+import { shutDown, stopMs } from "./process-ends.ts";
+import { type Random, shuffled } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
 import { crash, type SimNode } from "./sim-node.ts";
-import { Broken } from "./world.ts";
+import { Broken, type Invariant } from "./world.ts";
 
 type Around = {
   readonly options: Options;
   readonly intervals: Intervals;
   readonly healMsMax: number;
   readonly membership: Membership;
+  readonly nodes: readonly SimNode[];
   readonly honest: readonly SimNode[];
   readonly liars: ReadonlySet<NodeId>;
   readonly clients: ClientTraffic;
@@ -42,6 +45,8 @@ export type Ending = {
   readonly isReached: () => boolean;
   /** False in the last step: behind logs of a single entry, a slow node could get every checkpoint as a snapshot. */
   readonly mayPrune: () => boolean;
+  /** Has to be among the run's invariants. */
+  readonly watch: Invariant;
 };
 
 /** Timers may be stretched 64 times when faults end; a few of the longest, and an election for each node that is away. */
@@ -65,11 +70,19 @@ type State = Around & {
   drawnAt: number;
   reached: boolean;
   mayPrune: boolean;
+  /** When a node that does not stay away last signed a ping or a TO. */
+  soughtMs: number;
 };
 
 export function createEnding(around: Around): Ending {
-  const run: State = { ...around, core: around.honest, drawnAt: 0, reached: false, mayPrune: true };
-  return { heal: () => heal(run), isReached: () => run.reached, mayPrune: () => run.mayPrune };
+  const run: State = { ...around, core: around.honest, drawnAt: 0, reached: false, mayPrune: true, soughtMs: 0 };
+  const watch: Invariant = {
+    name: "CalmIsSilent",
+    onSign: (_, node, { $case }) => {
+      if (($case === "ping" || $case === "timeout") && run.core.includes(node)) run.soughtMs = run.schedule.now();
+    },
+  };
+  return { heal: () => heal(run), isReached: () => run.reached, mayPrune: () => run.mayPrune, watch };
 }
 
 function heal(run: State): void {
@@ -85,29 +98,97 @@ function heal(run: State): void {
 
 /** All commands and a new one have to be answered, and every node that has a path to a hub has to apply them. */
 function answerWithBrokenLinks(run: State, then: () => void): void {
-  const { options, clients, network, healMsMax } = run;
-  const away = idsOf(options.nodes).filter((id) => !run.core.some((node) => node.id === id));
-  const links = drawLinkSet(run.choose, options.nodes, options.brokenLinks === "oneWay", away);
+  const repair = (): void => {
+    run.tell("the links are repaired");
+    run.network.keepBroken([]);
+    for (const node of run.core) if (node.actors === undefined) run.start(node);
+    then();
+  };
+  const links = drawLinks(run, run.core);
+  keepBroken(run, links);
+  awaitService(run, links, run.core, () => (run.options.shutdowns ? shutDownAndReturn(run, repair) : repair()));
+}
+
+function awayIds({ options }: State, running: readonly SimNode[]): number[] {
+  return idsOf(options.nodes).filter((id) => !running.some((node) => node.id === id));
+}
+
+/** One of these nodes remains a hub. */
+function drawLinks(run: State, running: readonly SimNode[]): LinkSet {
+  const { nodes, brokenLinks } = run.options;
+  return drawLinkSet(run.choose, nodes, brokenLinks === "oneWay", awayIds(run, running));
+}
+
+function keepBroken(run: State, links: LinkSet): void {
+  run.tell(`broken links ${describeLinks(links)} remain`);
+  run.network.keepBroken(links.broken);
+}
+
+function awaitService(run: State, links: LinkSet, running: readonly SimNode[], then: () => void): void {
+  const { clients, healMsMax } = run;
   const shown = `broken links ${describeLinks(links)}`;
-  run.tell(`${shown} remain`);
-  network.keepBroken(links.broken);
+  const away = awayIds(run, running);
   const reached = reachedFrom(links, hubsOf(links, away), away);
-  const followers = run.core.filter(({ id }) => reached.includes(id));
-  const awaitAnswers = (next: () => void): void =>
-    waitFor(run, () => clients.waiting() === 0, healMsMax, `answers with ${shown}`, next);
+  const followers = running.filter(({ id }) => reached.includes(id));
+  const checkTerms = boundFailedTerms(run);
+  const isAnswered = (): boolean => {
+    checkTerms();
+    return clients.waiting() === 0;
+  };
+  const awaitAnswers = (next: () => void): void => waitFor(run, isAnswered, healMsMax, `answers with ${shown}`, next);
   const awaitFollowers = (): void => {
     const index = appliedIndex(run);
     const hasApplied = ({ actors }: SimNode): boolean => (actors?.applier.appliedIndex ?? 0) >= index;
-    waitFor(run, () => followers.every(hasApplied), healMsMax, `catching up with ${shown}`, repair);
-  };
-  const repair = (): void => {
-    run.tell("the links are repaired");
-    network.keepBroken([]);
-    then();
+    waitFor(run, () => followers.every(hasApplied), healMsMax, `catching up with ${shown}`, then);
   };
   awaitAnswers(() => {
     clients.sendOne();
     awaitAnswers(awaitFollowers);
+  });
+}
+
+/**
+ * Returns a check that throws if a hub's turn passes without a commit. Nodes may be out of step in the present term and in the next one.
+ * After those, a hub has rank 0 within n terms, so at most n-1 fail.
+ */
+function boundFailedTerms(run: State): () => void {
+  const highestTerm = (): number => Math.max(...run.core.map(termOf));
+  const { nodes, drift } = run.options;
+  const isBounded = drift <= driftMax && run.core.every(({ olderConsensus }) => olderConsensus === undefined);
+  let last = { index: appliedIndex(run), term: highestTerm() + 1 };
+  return () => {
+    const index = appliedIndex(run);
+    const term = highestTerm();
+    if (index > last.index) last = { index, term: Math.max(term, last.term) };
+    if (isBounded && term > last.term + nodes)
+      throw new Broken("FailedTerms", `no commit in the terms from ${last.term + 1} to ${term - 1}\n${describe(run)}`);
+  };
+}
+
+/** Stops all honest nodes in a random order, and starts at least a quorum in another. Links break before the stops, or after them. */
+function shutDownAndReturn(run: State, then: () => void): void {
+  const { choose, schedule, network, options } = run;
+  const returning = shuffled(choose, run.core).slice(choose.between(0, run.core.length - quorumOf(options.nodes)));
+  const links = drawLinks(run, returning);
+  const apartMsMax = choose.pick([10, 1, 3 * options.electionTicksMin * options.tickMs]);
+  const inTurn = ([node, ...rest]: readonly SimNode[], act: (node: SimNode) => void, next: () => void): void => {
+    if (node === undefined) next();
+    else {
+      act(node);
+      schedule.after(stopMs + apartMsMax * choose.next(), () => inTurn(rest, act, next));
+    }
+  };
+  const stop = (node: SimNode): void => {
+    run.tell(`n${node.id} is shut down`);
+    const peers = run.nodes.filter(({ slot }) => network.reaches(node.slot, slot));
+    shutDown(schedule, node, peers);
+  };
+  // A restart that the faults had scheduled may have come first.
+  const start = (node: SimNode): void => (node.actors === undefined ? run.start(node) : undefined);
+  if (choose.chance(0.5)) keepBroken(run, links);
+  inTurn(shuffled(choose, run.core), stop, () => {
+    keepBroken(run, links);
+    inTurn(returning, start, () => awaitService(run, links, returning, then));
   });
 }
 
@@ -159,9 +240,18 @@ function restCalm(run: State): void {
         if (run.membership.newest().origin.index !== run.drawnAt) return restOnceConverged(run);
         throw new Broken("Liveness", `an election to term ${after} with nothing wrong\n${describe(run)}`);
       }
-      askOnce(run, () => (run.options.totalRestart ? stopAll(run) : end(run)));
+      const ask = (): void => askOnce(run, () => (run.options.totalRestart ? stopAll(run) : end(run)));
+      if (before === undefined) ask();
+      else awaitSilence(run, ask);
     });
   });
+}
+
+/** A calm, idle cluster sends no pings and no TOs. A node seeks for a timeout after its last TO, and its peers answer for another. */
+function awaitSilence(run: State, then: () => void): void {
+  const timeoutMs = run.options.electionTicksMax * run.options.tickMs;
+  const isSilent = (): boolean => run.schedule.now() - run.soughtMs > timeoutMs;
+  waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
 }
 
 /** The term that all nodes are in, under one leader, with timers as short as they begin and clocks that fit together. */

@@ -2,7 +2,7 @@
 import { faultyMax } from "../../wire/quorum.ts";
 import type { NodeId } from "../../wire/types.ts";
 import type { Membership } from "./membership.ts";
-import type { Random } from "./random.ts";
+import { type Random, shuffled } from "./random.ts";
 import type { SimNode } from "./sim-node.ts";
 
 type Around = {
@@ -25,8 +25,7 @@ export function drawExiles(around: Around): ReadonlySet<SimNode> {
   const lying = [...liars].filter((id) => validators.has(id)).length;
   const spare = faultyMax(validators.size) - lying;
   const count = spare > 0 ? choose.between(0, spare) : 0;
-  const shuffled = present.map((node) => ({ node, place: choose.next() })).sort((a, b) => a.place - b.place);
-  const exiled = new Set(shuffled.slice(0, count).map(({ node }) => node));
+  const exiled = new Set(shuffled(choose, present).slice(0, count));
   if (present.length === honest.length) return exiled;
   const knowing = honest.filter((node) => !exiled.has(node) && reached(node) >= origin.index);
   if (knowing.length === 0) return new Set();

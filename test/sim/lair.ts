@@ -24,6 +24,7 @@ type Around = {
   readonly schedule: Schedule;
   readonly nodes: readonly SimNode[];
   readonly put: (from: SimNode, to: NodeId, frame: Uint8Array) => void;
+  readonly putAside: Lair["sendAside"];
   readonly putAsClient: Lair["sendAsClient"];
   readonly crash: (node: SimNode) => void;
   readonly start: (node: SimNode) => void;
@@ -74,6 +75,8 @@ export function createLair(around: Around): Lair {
       if (node === undefined || !cast.liars.includes(from)) throw new Error(`the adversary does not run node ${from}`);
       around.put(node, to, frame);
     },
+    sendAside: around.putAside,
+    readsPings: (id) => nodes[id]?.olderConsensus === undefined,
     sendAsClient: around.putAsClient,
     later: (delayMs, run) => schedule.after(delayMs, run),
     actors: (id, copy = 0) => {

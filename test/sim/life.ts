@@ -102,7 +102,7 @@ function handle<Name extends ActorName>(life: Life, actor: Name, mail: Mailbox[N
   if (actor === "log" && mail.kind === "drained" && node.actors.log.writes.length > 0)
     around.load?.onWork(node, "sync");
   try {
-    return receiveBy(node.actors, { to: actor, mail } as Post);
+    return receiveBy(node, node.actors, { to: actor, mail } as Post);
   } catch (error) {
     if (around.onThrow === undefined) throw error;
     around.onThrow(node, error);
@@ -131,12 +131,12 @@ function byActor<T>(of: (name: ActorName) => T): Record<ActorName, T> {
   return Object.fromEntries(actorNames.map((name) => [name, of(name)])) as Record<ActorName, T>;
 }
 
-function receiveBy(actors: Actors, post: Post): readonly Post[] {
+function receiveBy({ olderConsensus }: SimNode, actors: Actors, post: Post): readonly Post[] {
   switch (post.to) {
     case "receiver":
       return receiver.receive(actors.receiver, post.mail);
     case "consensus":
-      return consensus.receive(actors.consensus, post.mail);
+      return (olderConsensus ?? consensus).receive(actors.consensus, post.mail);
     case "log":
       return log.receive(actors.log, post.mail);
     case "commit-tracker":

@@ -2,11 +2,16 @@
  * Breaks links of a cluster with default settings, without closing them, while a client sends a command every 500 ms. As a program, it
  * prints the waits for many sets of links.
  *
- *   node test/sim/link-outage.ts [SEEDS]
+ *   node test/sim/link-outage.ts [SEEDS] [TITLE]     only the rows whose title contains TITLE, such as "shut down"
  */
 import type { Body } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { type ClosedLoopCluster, createClosedLoopCluster, type Hold } from "./closed-loop-cluster.ts";
+import {
+  type ClosedLoopCluster,
+  type ClosedLoopClusterOptions,
+  createClosedLoopCluster,
+  type Hold,
+} from "./closed-loop-cluster.ts";
 import {
   allLinkSets,
   describeLinks,
@@ -31,20 +36,20 @@ export type Liar = { readonly node: number; readonly withholds: (body: Body) => 
 
 export type Outage = {
   readonly cluster: ClosedLoopCluster;
-  /** When each command was sent and answered. */
-  readonly commands: { readonly sentMs: number; answeredMs: number }[];
+  /** When each command was sent and answered, and how many terms began between the two. */
+  readonly commands: { readonly sentMs: number; answeredMs: number; terms: number }[];
   readonly setLinks: (links: LinkSet) => void;
   isSending: boolean;
 };
 
 /** Returns a cluster whose links work, at a random moment after its first answers. */
-export function startOutage(nodes: number, seed: number, liar?: Liar, roundTripMs = 1): Outage {
+export function startOutage(nodes: number, seed: number, liar?: Liar, options: ClosedLoopClusterOptions = {}): Outage {
   let links: LinkSet = { nodes, broken: [] };
   const outage: Outage = {
     cluster: createClosedLoopCluster(1, () => 0.012, {
       nodes,
       seed,
-      roundTripMs,
+      ...options,
       isBroken: (from, to) => isBroken(links, from, to),
     }),
     commands: [],
@@ -58,10 +63,12 @@ export function startOutage(nodes: number, seed: number, liar?: Liar, roundTripM
   const send = (): void => {
     cluster.after(everyMs, send);
     if (!outage.isSending) return;
-    const command = { sentMs: cluster.now(), answeredMs: Number.POSITIVE_INFINITY };
+    const command = { sentMs: cluster.now(), answeredMs: Number.POSITIVE_INFINITY, terms: 0 };
+    const term = cluster.term();
     outage.commands.push(command);
     cluster.send(0, undefined, [transfer], false, () => {
       command.answeredMs = cluster.now();
+      command.terms = cluster.term() - term;
     });
   };
   send();
@@ -176,7 +183,11 @@ export function drawStop(nodes: number, seed: number, isOneWay: boolean): LinkSe
   return set;
 }
 
-function printRow(title: string, runs: readonly { readonly name: string; readonly timeouts: number }[]): void {
+type Measured = { readonly name: string; readonly timeouts: number };
+
+function printRow(title: string, measure: () => readonly Measured[]): void {
+  if (!title.includes(process.argv[3] ?? "")) return;
+  const runs = measure().filter(({ timeouts }) => !Number.isNaN(timeouts));
   const sorted = runs.toSorted((a, b) => a.timeouts - b.timeouts);
   const at = (part: number): string => sorted[Math.floor(part * (sorted.length - 1))]?.timeouts.toFixed(2) ?? "";
   console.log(
@@ -192,25 +203,19 @@ if (import.meta.main) {
   });
   const pauseOf = (links: LinkSet, seed: number): number => breakLinks(links, seed).pause;
   const withHub = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0);
-  const everySet = withHub.flatMap((links) =>
-    seeds.slice(0, seeds.length / 10).map((seed) => run(links, seed, pauseOf)),
-  );
+  const everySet = (measure: typeof repairLinks): Measured[] =>
+    withHub.flatMap((links) => seeds.slice(0, seeds.length / 10).map((seed) => run(links, seed, measure)));
   console.log("In longest election timeouts:");
-  printRow("pause, 4 nodes, every set", everySet);
-  const stopped = withHub.flatMap((links) =>
-    seeds.slice(0, seeds.length / 10).map((seed) => run(links, seed, stopLeader)),
-  );
-  printRow(
-    "pause, 4 nodes, the leader is shut down",
-    stopped.filter(({ timeouts }) => !Number.isNaN(timeouts)),
-  );
+  printRow("pause, 4 nodes, every set", () => everySet(pauseOf));
+  printRow("pause, 4 nodes, the leader is shut down", () => everySet(stopLeader));
   for (const [nodes, isOneWay] of [
     [4, true],
     [7, false],
     [7, true],
   ] as const) {
-    const drawn = seeds.map((seed) => run(drawLinkSet(seeded(seed, "links"), nodes, isOneWay), seed, pauseOf));
-    printRow(`pause, ${nodes} nodes${isOneWay ? ", one-way" : ""}`, drawn);
+    printRow(`pause, ${nodes} nodes${isOneWay ? ", one-way" : ""}`, () =>
+      seeds.map((seed) => run(drawLinkSet(seeded(seed, "links"), nodes, isOneWay), seed, pauseOf)),
+    );
   }
   for (const [nodes, isOneWay] of [
     [4, false],
@@ -218,9 +223,8 @@ if (import.meta.main) {
     [7, false],
     [7, true],
   ] as const) {
-    const stops = seeds
-      .slice(0, seeds.length / 4)
-      .map((seed) => run(drawStop(nodes, seed, isOneWay), seed, repairLinks));
-    printRow(`repair, ${nodes} nodes${isOneWay ? ", one-way" : ""}`, stops);
+    printRow(`repair, ${nodes} nodes${isOneWay ? ", one-way" : ""}`, () =>
+      seeds.slice(0, seeds.length / 4).map((seed) => run(drawStop(nodes, seed, isOneWay), seed, repairLinks)),
+    );
   }
 }

@@ -212,7 +212,8 @@ function noteElection(seen: Book, id: number, was: Seen, core: State, lock: Poin
 function compareRoles(seen: Book, id: number, was: Seen, { role, term, askedTick }: State): void {
   if (was.role === "leader" && role.kind !== "leader" && term > was.term)
     hit(seen, "a leader gives way to a higher term");
-  if (was.role === "leader" && askedTick !== undefined && !was.hasAsked) hit(seen, "a node asks for a term while it leads");
+  if (was.role === "leader" && askedTick !== undefined && !was.hasAsked)
+    hit(seen, "a node asks for a term while it leads");
   if (was.role === "candidate" && role.kind === "follower" && role.leader === undefined) {
     hit(seen, "a candidate gives up its term");
   }

@@ -2,9 +2,10 @@
 import { commitIndexOf } from "../../consensus/state.ts";
 import { amidBroadcast, crashPoints, pointName, switchPoints } from "./crash-points.ts";
 import type { Options } from "./options.ts";
-import type { Random } from "./random.ts";
+import { announceEnd, stopMs } from "./process-ends.ts";
+import { type Random, shuffled } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
-import { beginStop, crash, greet, postNow, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
+import { beginStop, crash, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
 
 type Around = {
   readonly options: Options;
@@ -54,8 +55,7 @@ export type NodeTally = {
 
 /** How long to wait for a node to reach its crash point. */
 const patienceMs = 400;
-/** Time for the last messages of a node that stops, and for a peer to notice that a process has ended. */
-const stopMs = 1;
+/** The longest time until a peer notices that a process has ended. */
 const noticeMs = 20;
 /** Ticks that a clock jumps at most. */
 const jumpTicksMax = 100;
@@ -149,13 +149,7 @@ function endProcess(plan: State, node: SimNode): void {
   schedule.after(isOrderly ? stopMs : 0, () => {
     if (node.life !== life || node.actors === undefined || plan.healed()) return;
     crashNow(plan, node, isOrderly ? "after a stop" : "by a signal");
-    for (const peer of plan.nodes)
-      for (const kind of ["disconnected", "refused"] as const)
-        schedule.after(choose.next() * noticeMs, () => {
-          postNow(peer, { to: "consensus", mail: { kind, node: node.id } });
-          // The process may be back already.
-          greet(node, peer);
-        });
+    announceEnd(schedule, node, plan.nodes, () => choose.next() * noticeMs);
   });
 }
 
@@ -164,8 +158,13 @@ function crashAll(plan: State): void {
   const apartMs = plan.choose.pick([0, 20, 400]);
   if (apartMs === 0) plan.tally.allAtOnce++;
   else plan.tally.rolling++;
-  plan.nodes.forEach((node, i) => {
-    plan.schedule.after(apartMs * i, () => (plan.healed() ? undefined : crashNow(plan, node, "with all")));
+  const { shutdowns } = plan.options;
+  (shutdowns ? shuffled(plan.choose, plan.nodes) : plan.nodes).forEach((node, i) => {
+    plan.schedule.after(apartMs * i, () => {
+      if (plan.healed()) return;
+      if (shutdowns && apartMs > 0) endProcess(plan, node);
+      else crashNow(plan, node, "with all");
+    });
   });
 }
 

@@ -122,6 +122,11 @@ export type Options = {
   readonly coreOnly: boolean;
   /** Links that stay broken when the other faults end, such that a hub remains. Not in runs with changes of the members or pruning. */
   readonly brokenLinks: "none" | "bothWays" | "oneWay";
+  /**
+   * Whether an operator stops all nodes in a random order: in place of rolling crashes, and once more next to the links that stay broken.
+   * After that last stop, only a quorum may return.
+   */
+  readonly shutdowns: boolean;
   /** Whether all nodes are restarted at the end, and must still have everything they answered (L8). */
   readonly totalRestart: boolean;
 };
@@ -215,6 +220,7 @@ export const calm: Options = {
   sourceLie: "",
   coreOnly: false,
   brokenLinks: "none",
+  shutdowns: false,
   totalRestart: false,
 };
 
@@ -303,6 +309,7 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
   return {
     ...drawn,
     brokenLinks,
+    shutdowns: choose.chance(0.5),
     throughLeader,
     ...catchingUp,
     ...ofCheckpoints,
@@ -366,6 +373,7 @@ export function milder(options: Options): Options[] {
     { sourceLie: "" },
     { coreOnly: false },
     { brokenLinks: "none" },
+    { shutdowns: false },
     { totalRestart: false },
     { clients: 1 },
     { commands: 0 },

@@ -62,7 +62,7 @@ test("a liar that withholds its TO does not lead before the first rank, also bet
     for (const nodes of [4, 7]) {
       // Node 2 leads term 2. In term 3, node 3 has the first rank and the liar the second.
       const liar = { node: 4 % nodes, withholds: lies["its TOs"] };
-      const outage = startOutage(nodes, searchSeed, liar, roundTripMs);
+      const outage = startOutage(nodes, searchSeed, liar, { roundTripMs });
       const { cluster } = outage;
       t.is(cluster.leader(), 2);
       outage.isSending = false;

@@ -25,3 +25,9 @@ export function randomBy(draw: () => number): Random {
     },
   };
 }
+
+/** The items in a random order; zeros keep theirs. */
+export function shuffled<T>(choose: Random, items: readonly T[]): T[] {
+  const placed = items.map((item) => ({ item, place: choose.next() }));
+  return placed.sort((a, b) => a.place - b.place).map(({ item }) => item);
+}

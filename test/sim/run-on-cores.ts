@@ -8,6 +8,8 @@ export type Batch = {
   readonly first: number;
   readonly schedules: number;
   readonly options: Partial<Options>;
+  /** The name of the adversary of all seeds; by default each seed has its own. */
+  readonly adversary?: string | undefined;
   readonly cores: number;
   /** No new seed starts after this time. */
   readonly budgetMs: number;
@@ -55,8 +57,8 @@ export async function runOnCores(batch: Batch): Promise<Summary> {
     failures: [],
     markers: new Map(),
   };
-  const { first, schedules, options } = batch;
-  const workerData: WorkerData = { counters, first, schedules, options };
+  const { first, schedules, options, adversary } = batch;
+  const workerData: WorkerData = { counters, first, schedules, options, adversary };
   const threads = Array.from({ length: Math.min(batch.cores, schedules) }, (_, i) => {
     const worker = new Worker(new URL("./seed-worker.ts", import.meta.url), { workerData, name: `schedules ${i}` });
     worker.on("message", (result: SeedResult) => {

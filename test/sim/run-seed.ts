@@ -1,6 +1,7 @@
 /** Runs one seed as the runner does: some on real signatures, some twice. */
 import { loadEngine } from "../../pools/engine.ts";
 import { realCrypto, type SimCrypto } from "./crypto.ts";
+import { adversaryOfSeed } from "./known-adversaries.ts";
 import type { Options } from "./options.ts";
 import { type Failure, type Report, simulate } from "./simulation.ts";
 
@@ -24,13 +25,18 @@ export type SeedResult = {
 
 let real: SimCrypto | undefined;
 
-export async function runSeed(seed: number, options: Partial<Options> = {}): Promise<SeedResult> {
+export async function runSeed(
+  seed: number,
+  options: Partial<Options> = {},
+  adversaryName?: string,
+): Promise<SeedResult> {
   const isReal = seed % realCryptoEvery === 0;
   if (isReal && real === undefined) real = realCrypto(await loadEngine("sodium"));
   const crypto = isReal && real !== undefined ? { crypto: real } : {};
-  const report = simulate({ seed, options, ...crypto });
+  const run = { seed, options, adversary: adversaryOfSeed(seed, adversaryName), ...crypto };
+  const report = simulate(run);
   const isTwice = seed % twiceEvery === 1;
-  const again = isTwice && report.failure === undefined ? simulate({ seed, options, ...crypto }) : undefined;
+  const again = isTwice && report.failure === undefined ? simulate(run) : undefined;
   const { deliveries, events, commands, ms, faults, markers } = report;
   return {
     seed,

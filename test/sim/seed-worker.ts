@@ -11,6 +11,7 @@ export type WorkerData = {
   readonly first: number;
   readonly schedules: number;
   readonly options: Partial<Options>;
+  readonly adversary: string | undefined;
 };
 
 /** A thread's report on one seed. */
@@ -23,7 +24,7 @@ async function work(data: WorkerData, say: (said: Said) => void): Promise<void> 
   while (Atomics.load(counters, shared.stop) === 0) {
     const place = Atomics.add(counters, shared.next, 1);
     if (place >= data.schedules) return;
-    say(await runSeed(data.first + place, data.options));
+    say(await runSeed(data.first + place, data.options, data.adversary));
     Atomics.add(counters, shared.done, 1);
   }
 }

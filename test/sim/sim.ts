@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { createProgress } from "../../cli/progress.ts";
+import { adversaryNamed, adversaryOfSeed } from "./known-adversaries.ts";
 import { markers } from "./markers.ts";
 import { calm, type Options } from "./options.ts";
 import { runMarkers } from "./run-markers.ts";
@@ -14,14 +15,16 @@ import { type Failure, type Report, simulate } from "./simulation.ts";
 
 const help = `Simulated schedules: whole clusters under faults, each from one seed.
 
-  npm run sim -- [--schedules N] [--seed S] [--minutes M] [--nodes N] [--cores N] [--out DIR] [--no-shrink] [--markers]
-  npm run sim -- --seed S [--nodes N] --trace
+  npm run sim -- [--schedules N] [--seed S] [--minutes M] [--nodes N] [--adversary NAME]
+                 [--cores N] [--out DIR] [--no-shrink] [--markers]
+  npm run sim -- --seed S [--nodes N] [--adversary NAME] --trace
   npm run sim -- --replay FILE
 
   --schedules   how many, one seed each (1000; one where only --seed is given)
   --seed        the first seed (1)
   --minutes     begins no schedule after this time; without --schedules goes on until then
   --nodes       nodes of each cluster, 1 to 13; drawn from the seed unless given
+  --adversary   nobody or two-faced; unless given, one seed in four has two-faced liars
   --cores       threads (all)
   --out         where a failure is saved once it is small (test/regressions)
   --no-shrink   says of a failure only its seed
@@ -41,6 +44,8 @@ const kindsMax = 3;
 
 process.stdout.on("error", () => process.exit(0));
 const values = readArguments();
+if (values.adversary !== undefined && adversaryNamed(values.adversary) === undefined)
+  refuse(`--adversary must be nobody or two-faced; is ${values.adversary}`);
 if (values.help) {
   process.stdout.write(help);
 } else if (values.replay !== undefined) {
@@ -59,6 +64,7 @@ function readArguments() {
         seed: { type: "string" },
         minutes: { type: "string" },
         nodes: { type: "string" },
+        adversary: { type: "string" },
         cores: { type: "string" },
         out: { type: "string", default: fileURLToPath(new URL("../regressions", import.meta.url)) },
         "no-shrink": { type: "boolean", default: false },
@@ -94,6 +100,7 @@ async function runMany(): Promise<void> {
     first,
     schedules,
     options: chosenOptions(),
+    adversary: values.adversary,
     cores,
     budgetMs: minutes * 60_000,
     signal: interrupt.signal,
@@ -118,7 +125,8 @@ function tell(summary: Summary, seconds: number): void {
   for (const { seed, failure, real } of summary.failures) {
     process.stdout.write(`seed ${seed}: ${firstLine(failure)}${real ? " (on real signatures)" : ""}\n`);
     const nodes = values.nodes === undefined ? "" : ` --nodes ${values.nodes}`;
-    process.stdout.write(`  see it: npm run sim -- --seed ${seed}${nodes} --trace\n`);
+    const adversary = values.adversary === undefined ? "" : ` --adversary ${values.adversary}`;
+    process.stdout.write(`  see it: npm run sim -- --seed ${seed}${nodes}${adversary} --trace\n`);
   }
   if (values.markers) {
     for (const marker of [...markers, ...runMarkers]) {
@@ -140,7 +148,8 @@ function saveFailures({ failures }: Summary): void {
     kinds.add(kindOf(failure));
     const progress = createProgress(process.stderr, "ms of shrinking", process.env.NO_COLOR);
     const onProgress = (doneMs: number): void => progress.update(Math.round(doneMs), shrinkMs);
-    const small = shrink({ seed, options: chosenOptions(), budgetMs: shrinkMs, simulate, onProgress });
+    const adversary = adversaryOfSeed(seed, values.adversary);
+    const small = shrink({ seed, options: chosenOptions(), adversary, budgetMs: shrinkMs, simulate, onProgress });
     progress.finish();
     if (small === undefined) {
       process.stdout.write(`seed ${seed} does not break again on ideal signatures: nothing is saved\n`);
@@ -149,14 +158,15 @@ function saveFailures({ failures }: Summary): void {
     const file = saveRun(
       values.out,
       `${slug(failure.invariant)}-${seed}`,
-      savedRunOf(small, "nobody", firstLine(failure)),
+      savedRunOf(small, adversary.name, firstLine(failure)),
     );
     process.stdout.write(`seed ${seed} is now ${small.events} events long: npm run sim -- --replay ${file}\n`);
   }
 }
 
 function traceOne(seed: number): void {
-  const report = simulate({ seed, options: chosenOptions(), trace: printer() });
+  const adversary = adversaryOfSeed(seed, values.adversary);
+  const report = simulate({ seed, options: chosenOptions(), adversary, trace: printer() });
   process.stdout.write(`${JSON.stringify(report)}\n`);
   conclude(report);
 }

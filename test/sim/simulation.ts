@@ -36,6 +36,8 @@ export type Run = {
   readonly atomicity?: Atomicity;
   /** How long a healed cluster may take to agree, if less than the protocol allows. */
   readonly healMsMax?: number;
+  /** Called before the first event, so that a test can schedule events of its own. */
+  readonly plan?: (stage: Stage) => void;
   /** Additional invariants or counters of a test. */
   readonly watch?: readonly Invariant[];
   /** Lets a test schedule events of its own before the run begins. */
@@ -109,6 +111,7 @@ function runToEnd(stage: Stage): void {
   const { options, schedule, watchers, world, ending, tricks } = stage;
   for (const node of stage.nodes) schedule.after(stage.setup.next() * 200, () => start(stage, node));
   stage.clients.plan();
+  stage.run.plan?.(stage);
   schedule.after(options.faultMs, () => heal(stage));
   while (!ending.isReached()) {
     stage.events++;

@@ -25,6 +25,8 @@ import { Broken, type Invariant, type World } from "./world.ts";
 
 /** Connections between nodes are numbered from here, above those of clients, which have their client's number. */
 const peerConnections = 1_000;
+/** Liars' further connections are numbered from here. */
+const asideConnections = 1_500;
 
 /** Everything that takes part in a run. */
 export type Stage = Ground & {
@@ -147,6 +149,17 @@ export function put(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array):
   stage.faults.onFrame(from);
 }
 
+/** A liar's frame on its further connection for this signer. Cuts stop it, but the other faults of the network do not. */
+export function putAside(stage: Stage, from: NodeId, to: NodeId, signer: NodeId, frame: Uint8Array): void {
+  const node = stage.nodes[to];
+  if (node === undefined || !stage.network.reaches(from, to)) return;
+  const deliver = (): void => {
+    stage.trace.line(node, () => `<- n${from}, aside: ${stage.describe(frame)}`);
+    deliverFrame(node, "peer", asideConnections + signer, frame);
+  };
+  stage.schedule.after(stage.options.distanceMs, () => atNode(stage, node, deliver));
+}
+
 function transmit(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array): void {
   if (stage.isHonest[from.slot] === true || stage.tricks.rewrite === undefined) {
     put(stage, from, to, frame);
@@ -199,6 +212,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
     everyone: stage.copies.map((_, id) => id as NodeId),
+    readsPings: (id) => stage.nodes[id]?.olderConsensus === undefined,
     throughLeader: throughLeaderIn(stage),
     chunkCommandsMax: stage.options.chunkCommandsMax,
     ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.intervals.atStart(node) } : {}),

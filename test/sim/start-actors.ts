@@ -102,7 +102,7 @@ function verify(life: Life, task: number, batch: SignatureBatch): void {
 
 function startConsensus({ node, around }: Life, durable: Durable): consensus.State {
   const { load, random } = around;
-  return consensus.start(
+  return (node.olderConsensus ?? consensus).start(
     {
       durable,
       core: {

@@ -1,5 +1,4 @@
 /** Plays one scenario of twins on the simulator, invariants and healing included. */
-import { awaitsTurn } from "../../../consensus/terms/election.ts";
 import { domainOf } from "../../../wire/domain.ts";
 import type { Adversary, Lair, Place } from "../../sim/adversary.ts";
 import { calm, type Options } from "../../sim/options.ts";
@@ -92,7 +91,7 @@ function driveOn(play: State, lair: Lair): void {
   lair.later(driveMs, () => driveOn(play, lair));
 }
 
-/** Clocks may go as they like: to the end of a round, or to the turn of its candidate, timers doubled or not. */
+/** Clocks may go as they like: to the end of a round, or to the turn of its candidate, however long the timers are. */
 function drive(play: State, node: SimNode): void {
   const core = node.actors?.consensus.core;
   if (core === undefined) return;
@@ -101,8 +100,7 @@ function drive(play: State, node: SimNode): void {
   const isOver = play.now() - sinceMs > roundMs;
   const isOpen = core.role.kind === "follower" && core.role.leader === undefined && core.backoff > 0;
   const until = isOver ? deadlineTick : isOpen ? deadlineTick - 1 : core.tick;
-  const isWaiting = (): boolean => core.tick < until || (isOver && awaitsTurn(core));
-  while (isWaiting() && node.actors?.consensus.core === core) tickNow(node);
+  while (core.tick < until && node.actors?.consensus.core === core) tickNow(node);
 }
 
 /** Whether the round of the sender's term lets this frame through. */

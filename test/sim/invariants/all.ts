@@ -26,7 +26,7 @@ import {
   stateMachineSafety,
 } from "./answers.ts";
 import { bounded, fitsAFrame, logBounds } from "./bounds.ts";
-import { authentic, certificateSound, certificateUnique, noFraming } from "./certificates.ts";
+import { authentic, certificateSound, certificateUnique, noFraming, termProofKept } from "./certificates.ts";
 import { nothingBehindAChange, oneSuccessor, proofsKept, votesAtHome } from "./changes.ts";
 import { committedIsDurable, durableBeforeSent, replayedFromGenesis } from "./durability.ts";
 import {
@@ -50,6 +50,7 @@ export function allInvariants(): Invariant[] {
     lockChainKept(),
     certificateUnique(),
     certificateSound(),
+    termProofKept(),
     authentic(),
     backedByVotes(),
     commitInOwnTerm(),

@@ -1,12 +1,12 @@
 /** Invariants of certificates, signatures and evidence. */
 import type { Members } from "../../../actors/receiver/members.ts";
 import { isActive } from "../../../consensus/change.ts";
-import { type Proof, statementBytes } from "../../../wire/certificate.ts";
+import { type Proof, proofOf, statementBytes } from "../../../wire/certificate.ts";
 import type { Body, Certificate, NodeId } from "../../../wire/types.ts";
 import type { SimNode } from "../sim-node.ts";
 import { broken, type Invariant, keyOf, type World } from "../world.ts";
 
-/** I09, I10, I23: every certificate that a node holds has Q distinct validators' valid signatures. */
+/** I09, I10, I23: every certificate that a node holds, stores, or has in a ping has Q distinct validators' valid signatures. */
 export function certificateSound(): Invariant {
   const name = "CertificateSound";
   const seen = new WeakSet<object>();
@@ -27,17 +27,43 @@ export function certificateSound(): Invariant {
 
   return {
     name,
-    onStep: (world, node, actor) => {
+    onSign: (world, node, { $case, value }, id) => {
+      if ($case !== "ping" || value.proof === undefined) return;
+      if (value.proof.value.term !== value.term) broken(name, `node ${node.id} shows a proof of another term`);
+      check(world, world.membership.of(id) ?? world.members, proofOf(value.proof));
+    },
+    onStep: (world, node, actor, mail) => {
       if (actor !== "consensus") return;
       const core = node.actors?.consensus.core;
       if (core === undefined) return;
-      const { lock, commit, timeoutCertificate, role, origin } = core;
+      const { lock, commit, timeoutCertificate, termProof, role, origin } = core;
       const own = world.membership.of(origin.hash) ?? world.members;
+      // After a restart, this is the stored one.
+      if (termProof !== undefined) check(world, own, proofOf(termProof));
+      if (mail.kind === "ping" && mail.value.proof !== undefined && isActive(core))
+        check(world, own, proofOf(mail.value.proof));
       if (lock !== undefined) check(world, own, { kind: "replication", certificate: lock });
       if (commit !== undefined)
         check(world, world.membership.at(commit.index), { kind: "commit", certificate: commit });
       if (timeoutCertificate !== undefined) check(world, own, { kind: "timeout", certificate: timeoutCertificate });
       if (role.kind === "leader") check(world, own, { kind: "election", certificate: role.proof });
+    },
+  };
+}
+
+/** A validator that has entered a term can prove it, also after a restart. Older versions store no proof. */
+export function termProofKept(): Invariant {
+  const name = "TermProofKept";
+  /** By node: the highest term that it was in with an older version. */
+  const unproven = new Map<NodeId, number>();
+  return {
+    name,
+    onStep: (_, { id, actors, olderConsensus }, actor) => {
+      if (actor !== "consensus" || actors === undefined || !isActive(actors.consensus.core)) return;
+      const { term, termProof, origin } = actors.consensus.core;
+      if (olderConsensus !== undefined) unproven.set(id, term);
+      const needsProof = term > Math.max(origin.term, unproven.get(id) ?? 0) || termProof !== undefined;
+      if (needsProof && termProof?.value.term !== term) broken(name, `node ${id} has no proof of its term ${term}`);
     },
   };
 }
@@ -77,7 +103,9 @@ export function certificateUnique(): Invariant {
 /** Messages checked here; other invariants check a leader's entries. */
 type Spoken = Extract<
   Body,
-  { $case: "appendEntriesResponse" | "commitVote" | "timeout" | "requestVote" | "requestVoteResponse" | "nack" }
+  {
+    $case: "appendEntriesResponse" | "commitVote" | "timeout" | "ping" | "requestVote" | "requestVoteResponse" | "nack";
+  }
 >;
 
 /** I10, I28: an honest node has signed every message that consensus accepts in its name. */
@@ -100,6 +128,8 @@ export function authentic(): Invariant {
       const words = id === undefined ? undefined : wordsOf(body, id);
       if (words === undefined) return;
       const sender = senderOf(body);
+      if (body.$case === "ping" && body.value.to !== node.id)
+        broken(name, `node ${node.id} takes a ping for node ${body.value.to}`);
       if (liars.has(sender) || signed.get(sender)?.has(words) === true) return;
       broken(name, `node ${node.id} takes a ${body.$case} for node ${sender}'s, which never said so`);
     },
@@ -119,7 +149,7 @@ function bodyOf(actor: string, mail: { readonly kind: string }): Spoken | undefi
   if (actor === "commit-tracker" && kind === "vote" && "vote" in mail && "of" in mail) {
     return { $case: mail.of === "commit" ? "commitVote" : "appendEntriesResponse", value: mail.vote } as Spoken;
   }
-  const named = kind === "timeout" || kind === "requestVote" || kind === "requestVoteResponse" || kind === "nack";
+  const named = ["timeout", "ping", "requestVote", "requestVoteResponse", "nack"].includes(kind);
   return actor === "consensus" && named && "value" in mail ? ({ $case: kind, value: mail.value } as Spoken) : undefined;
 }
 
@@ -142,6 +172,10 @@ function plainWordsOf(body: Spoken): string | undefined {
     }
     case "timeout":
       return `timeout ${body.value.term}`;
+    case "ping": {
+      const { term, to, seeking, hears, hub } = body.value;
+      return `ping ${term} ${to} ${seeking} ${hears} ${hub}`;
+    }
     case "requestVote":
       return `requestVote ${body.value.term} ${body.value.lock?.term} ${body.value.lock?.index}`;
     case "requestVoteResponse": {
