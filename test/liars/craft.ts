@@ -66,7 +66,7 @@ export type VoteBook = {
 };
 
 /** Collects the votes that nodes send to each other. */
-export function createVoteBook(lair: Lair): VoteBook {
+export function createVoteBook(lair: Pick<Lair, "members">): VoteBook {
   const points = new Map<string, PointVotes>();
   return {
     points,

@@ -60,22 +60,21 @@ export function drawSiege(nodes: number, seed: number): Siege {
   }
 }
 
-/** Four idle nodes stop a second apart. Then the link between the first two of `returning` breaks, and these three start in any order. */
-export function returnAfterShutdown(
-  stops: readonly number[],
-  returning: readonly [number, number, number],
-  seed: number,
-  options: ClosedLoopClusterOptions = {},
-): Wait {
+/** Returns a cluster of four idle nodes that have stopped in this order, a second apart. */
+export function shutDownFour(stops: readonly number[], seed: number, options: ClosedLoopClusterOptions = {}): Outage {
   const outage = startOutage(4, seed, undefined, options);
-  const { cluster, commands } = outage;
   outage.isSending = false;
   pass(outage, 500);
   for (const node of stops) {
-    cluster.shutDown(node);
+    outage.cluster.shutDown(node);
     pass(outage, 1000);
   }
-  const links = bothWays(4, [[returning[0], returning[1]]]);
+  return outage;
+}
+
+/** Breaks the links, and starts these nodes in a random order. The wait is that for the first answer. */
+export function startAgain(outage: Outage, returning: readonly number[], links: LinkSet, seed: number): Wait {
+  const { cluster, commands } = outage;
   outage.setLinks(links);
   const choose = seeded(seed, "starts");
   for (const node of shuffled(choose, returning)) {
@@ -88,15 +87,15 @@ export function returnAfterShutdown(
   const isOver = (): boolean =>
     Number.isFinite(commands[before]?.answeredMs) || cluster.now() > fromMs + patienceMs / 2;
   cluster.until(isOver, patienceMs);
-  const about = `seed ${seed}, stops ${stops.join(" ")}, ${returning.join(" ")} return, link ${describeLinks(links)}`;
+  const about = `seed ${seed}, ${returning.join(" ")} return, link ${describeLinks(links)}`;
   return { ...waitOf(outage, fromMs, about), ms: cluster.now() - fromMs };
 }
 
-/** The same in a random order, and with random nodes. */
-export function drawShutdown(seed: number, options: ClosedLoopClusterOptions = {}): Wait {
+/** Four nodes stop in a random order, and any three of them return. */
+export function drawShutdown(seed: number): Wait {
   const choose = seeded(seed, "shutdown");
   const [a = 0, b = 0, hub = 0] = shuffled(choose, idsOf(4));
-  return returnAfterShutdown(shuffled(choose, idsOf(4)), [a, b, hub], seed, options);
+  return startAgain(shutDownFour(shuffled(choose, idsOf(4)), seed), [a, b, hub], bothWays(4, [[a, b]]), seed);
 }
 
 type Row = { readonly title: string; readonly runs: number; readonly measure: (seed: number) => Wait };

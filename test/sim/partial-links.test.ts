@@ -16,15 +16,15 @@ test("four nodes replace a leader that is shut down next to broken links", (t) =
   const runs = sets.map((links) => ({ links, pause: stopLeader(links, searchSeed) }));
   const withHub = runs.filter(({ pause }) => !Number.isNaN(pause));
   t.true(withHub.length >= 10);
-  for (const { links, pause } of withHub) t.true(pause <= 5, `a pause of ${pause} with ${describeLinks(links)}`);
+  for (const { links, pause } of withHub) t.true(pause <= 2, `a pause of ${pause} with ${describeLinks(links)}`);
 });
 
 for (const [nodes, isOneWay, count, pauseMax] of [
-  [4, true, 12, 5],
+  [4, true, 12, 3],
   [7, false, 4, 3],
-  [7, true, 4, 10],
-  [10, false, 2, 10],
-  [10, true, 2, 10],
+  [7, true, 4, 3],
+  [10, false, 2, 3],
+  [10, true, 2, 3],
 ] as const) {
   test(`${nodes} nodes answer and keep up with links broken ${isOneWay ? "one way" : "both ways"}`, (t) => {
     for (const seed of idsOf(cases(count)).map((at) => searchSeed + at)) {
@@ -34,9 +34,9 @@ for (const [nodes, isOneWay, count, pauseMax] of [
   });
 }
 
-test("a hub wins in a large cluster although its rank comes after the election timeout", (t) => {
+test("a hub wins in a large cluster although it has a late rank", (t) => {
   // Node 1 has the last rank but one in term 3.
-  t.is(flawOf(breakLinks(starAround(1, 22), searchSeed), 5), undefined);
+  t.is(flawOf(breakLinks(starAround(1, 22), searchSeed), 3), undefined);
 });
 
 const lies: Readonly<Record<string, Liar["withholds"]>> = {
@@ -87,6 +87,6 @@ test("a cluster that had no hub for five minutes answers soon after the repair",
   ] as const) {
     const links = drawStop(nodes, searchSeed, isOneWay);
     const timeouts = repairLinks(links, searchSeed);
-    t.true(timeouts <= 10, `${timeouts} timeouts after ${describeLinks(links)}`);
+    t.true(timeouts <= 3, `${timeouts} timeouts after ${describeLinks(links)}`);
   }
 });

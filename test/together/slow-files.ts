@@ -15,9 +15,9 @@ export const areas: Readonly<Record<string, Area>> = {
       "liars/mutators/byzz-fuzz",
       "model/*",
       "mutants/*",
-      "sim/{beside-a-flood,hand-overs,honest-leaders,long-rounds,lost-results,markers,overload,partial-links,runner,schedules,simulator,stalled-disks,worst-leader}",
+      "sim/{beside-a-flood,hand-overs,hard-elections,honest-leaders,long-rounds,lost-results,markers,mixed-cores,overload,partial-links,runner,schedules,simulator,stalled-disks,worst-leader}",
     ],
-    together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,member-names,silent-nodes}"],
+    together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,member-names,silent-nodes,slow-source}"],
   },
   language: {
     alone: [
@@ -128,6 +128,7 @@ export const withTools: readonly string[] = [
   "pages/experiment",
   "pages/operating-ledger",
   "processes/terminal",
+  "sim/mixed-cores",
   "transport/{nngcat,tls}",
   "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
 ];
