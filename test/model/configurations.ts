@@ -27,6 +27,8 @@ export const configurations: readonly Configuration[] = [
       "a candidate is refused for its lock",
       "a refused candidate catches up",
       "a suffix is displaced and kept aside",
+      "a node restarts with a stored timeout certificate",
+      "the first rank is no hub, and votes for another",
     ],
     moreGoals: [
       "a commit in term 1",

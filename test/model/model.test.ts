@@ -13,7 +13,7 @@ const order = { depthMax: 60, seed: 1, restartEvery: 300 };
 
 for (const { name, about, bounds, quick, goals } of configurations) {
   test(`${name}: ${quick} worlds of ${about}`, (t) => {
-    const found = explore({ bounds, statesMax: quick, ...order, seed: 2 });
+    const found = explore({ bounds, statesMax: quick, ...order, seed: 3 });
     t.deepEqual(found.counterexample, undefined);
     t.is(found.distinct, quick);
     for (const goal of goals) t.true(found.goals.has(goal), `not reached: ${goal}`);
@@ -84,6 +84,33 @@ test("canary: the search finds nodes that never commit again", async (t) => {
   if (bounds === undefined || mutant === undefined) throw new Error("no configuration or mutant");
   const { counterexample } = (await explorerWith(mutant)).explore({ bounds, statesMax: 1000, ...order });
   t.regex(counterexample?.flaw ?? "", /^CommitsAgain/);
+});
+
+test("canary: a leader that stands with its stored proof after a crash signs two logs in one term", async (t) => {
+  const bounds = configurations.find(({ name }) => name === "torn")?.bounds;
+  const mutant = allMutants.find(({ name }) => name === "stands-with-stored-proof");
+  if (bounds === undefined || mutant === undefined) throw new Error("no configuration or mutant");
+  const origin = "010101010101";
+  const ownGrant = `node 1: RVR of 1 grants at (0, 0, ${origin})`;
+  const grants = [ownGrant, `node 1: RVR of 0 grants at (0, 0, ${origin})`, "node 1: the liar grants"];
+  // A short search does not find so long a path.
+  const path = [
+    "node 0: timer",
+    "node 1: timer",
+    "node 1: PING t1 with timeout proof",
+    "node 0: RV t1 of 1 at none",
+    ...grants,
+    "node 1: command 0, and crashes with 0 of its writes on the disk",
+    `node 0: AE t1 of 1 behind 0 (${origin}) to ${origin}, with proof`,
+    `node 0: AE t1 of 1 behind 0 (${origin}) to 2ff6e7c3aae3`,
+    "node 1: ranks are due",
+    ...grants,
+    "node 1: command 1",
+    `node 0: AE t1 of 1 behind 0 (${origin}) to b5bf786970e9`,
+  ];
+  t.regex((await explorerWith(mutant)).replay(bounds, path).flaw ?? "", /^NoFraming/);
+  const { flaw, played, stuckAt } = replay(bounds, path);
+  t.deepEqual([flaw, played.at(-1), stuckAt], [undefined, "node 1: ranks are due", ownGrant]);
 });
 
 test("a command that is ordered in one world still waits in the others", (t) => {

@@ -1,15 +1,14 @@
 /** All possible next moves in a world: each is one event at one honest node, or its crash. */
 import type { Event } from "../../consensus/protocol.ts";
+import { rankOf, type State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { lastHash, lastIndex } from "../../consensus/tail.ts";
-import { onTimerFired } from "../../consensus/terms/timeouts.ts";
 import type { Entries } from "../../wire/entries.ts";
-import type { Certificate, Digest, NodeId, Point, RequestVote, Term } from "../../wire/types.ts";
+import type { Certificate, Digest, NodeId, Point, RequestVote, Term, TermProof } from "../../wire/types.ts";
 import { entriesBetween, noteChain } from "./chains.ts";
 import { forgedFor } from "./forged-moves.ts";
 import type { OutcomeCache } from "./outcome-cache.ts";
 import {
-  beforeHeadStart,
   carryOut,
   certificateOf,
   cloneCore,
@@ -27,8 +26,10 @@ import {
   nodeOf,
   noEntries,
   type Outcome,
+  setLinks,
   signature,
   startCore,
+  twoTurnsAgo,
   type World,
   withSaid,
 } from "./world.ts";
@@ -49,6 +50,8 @@ export type Move = {
   readonly node: NodeId;
   readonly text: string;
   readonly event: Event | "timer" | "due" | "heartbeat" | "crash";
+  /** The node lacks links to a quorum during this move. */
+  readonly isNoHub?: true;
   /** The node crashes in the midst of it, when so many of its writes are on the disk. */
   readonly tornAfter?: number;
 };
@@ -68,11 +71,16 @@ function certified(world: World, { lies }: Bounds): Certified {
 export function movesOf(world: World, known: Known, bounds: Bounds, nodes: readonly NodeId[] = honest): Move[] {
   const moves: Move[] = [];
   const sure = certified(world, bounds);
+  const proofs = proofsOfTerms(world, bounds, sure);
   for (const node of nodes) {
     const one = world.nodes[node];
     if (one === undefined) continue;
+    const first = moves.length;
     ownMoves(moves, world, node, one, bounds);
     termMoves(moves, world, node, one, bounds, sure);
+    pingMoves(moves, node, one, proofs);
+    for (const move of moves.slice(first))
+      if (mayStandIn(one.core, move)) moves.push({ ...move, text: `as no hub: ${move.text}`, isNoHub: true });
     appendMoves(moves, world, node, one, known, bounds);
     certificateMoves(moves, node, one, sure, known);
     if (bounds.recovers)
@@ -81,6 +89,45 @@ export function movesOf(world: World, known: Known, bounds: Bounds, nodes: reado
   }
   if (bounds.tears && world.crashes < bounds.crashesMax) moves.push(...moves.flatMap(tornOf));
   return moves;
+}
+
+/** One proof of each kind for each term, of those that exist. */
+function proofsOfTerms({ said }: World, { lies }: Bounds, sure: Certified): TermProof[] {
+  const enough = enoughWith(lies);
+  const proofs: TermProof[] = [];
+  const add = (proof: TermProof): void => {
+    if (!proofs.some(({ $case, value }) => $case === proof.$case && value.term === proof.value.term))
+      proofs.push(proof);
+  };
+  for (const [term, signers] of said.timeouts)
+    if (enough(signers)) add({ $case: "timeout", value: { term: term as Term, endorsements } });
+  for (const { term, candidate: leader, lock, signers } of said.grants.values())
+    if (enough(signers)) add({ $case: "election", value: { term, leader, lock, endorsements } });
+  for (const point of sure.replicated) add({ $case: "replication", value: certificateOf(point) });
+  for (const point of sure.committed) add({ $case: "commit", value: certificateOf(point) });
+  return proofs;
+}
+
+/** A proof acts the same no matter who shows it, so all pings name the fourth node. */
+function pingMoves(moves: Move[], node: NodeId, { core }: HonestNode, proofs: readonly TermProof[]): void {
+  for (const proof of proofs) {
+    const { term } = proof.value;
+    if (term <= core.term) continue;
+    const value = { term, node: liar, to: node, seeking: true, hears: false, hub: false, proof };
+    moves.push({ node, text: `PING t${term} with ${proof.$case} proof`, event: { kind: "ping", value } });
+  }
+}
+
+/** True if a hub could become a candidate in this move. Any other move is the same for a node that is no hub. */
+function mayStandIn(core: State, { event }: Move): boolean {
+  if (typeof event === "string") {
+    const isUndecided = core.role.kind === "follower" && core.role.leader === undefined && core.vote === undefined;
+    return isUndecided && core.timeoutCertificate !== undefined && (event === "due" || event === "timer");
+  }
+  const isFirstIn = (term: Term): boolean => term > core.term && rankOf(core, core.config.self, term) === 0;
+  if (event.kind === "timeout") return core.timeouts.size >= core.quorum - 1 && isFirstIn(event.value.term);
+  if (event.kind === "ping") return event.value.proof?.$case === "timeout" && isFirstIn(event.value.term);
+  return event.kind === "requestVote" && isFirstIn(event.value.term);
 }
 
 /** No event of so small a log writes more often than three times; after the last write it is a crash behind the event. */
@@ -95,7 +142,8 @@ function tornOf(move: Move): Move[] {
 
 /** Moves without a message: timers, commands, crashes. */
 function ownMoves(moves: Move[], world: World, node: NodeId, { core }: HonestNode, bounds: Bounds): void {
-  if (Math.max(core.term, core.askedTerm) < bounds.termMax) moves.push({ node, text: "timer", event: "timer" });
+  const askedTerm = core.askedTick === undefined ? core.term : core.term + 1;
+  if (askedTerm < bounds.termMax) moves.push({ node, text: "timer", event: "timer" });
   if (core.tick === 0 && core.term > 0) moves.push({ node, text: "ranks are due", event: "due" });
   if (core.role.kind === "leader") {
     moves.push({ node, text: "heartbeat", event: "heartbeat" });
@@ -135,14 +183,13 @@ function termMoves(
   { replicated }: Certified,
 ): void {
   const { said } = world;
-  for (let term = core.term + 1; term <= bounds.termMax; term++) {
-    const bits = said.timeouts.get(term) ?? 0;
-    for (const from of bounds.lies ? [...honest, liar] : honest) {
-      if (from !== liar && (bits & (1 << from)) === 0) continue;
-      if ((core.timeouts.get(from)?.term ?? 0) >= term) continue;
-      const value = { term: term as Term, node: from };
-      moves.push({ node, text: `TO t${term} of ${from}`, event: { kind: "timeout", value, signature } });
-    }
+  // A node ignores TOs for any other term.
+  const next = (core.term + 1) as Term;
+  const asking = (said.timeouts.get(next) ?? 0) | (bounds.lies ? 1 << liar : 0);
+  for (const from of next <= bounds.termMax ? core.validators : []) {
+    if ((asking & (1 << from)) === 0 || core.timeouts.has(from)) continue;
+    const value = { term: next, node: from };
+    moves.push({ node, text: `TO t${next} of ${from}`, event: { kind: "timeout", value, signature } });
   }
   const ask = (value: RequestVote): void => {
     if (value.candidate === node || value.term < core.term) return;
@@ -283,7 +330,7 @@ export function play(world: World, move: Move, known: Known, cache?: OutcomeCach
 }
 
 function playOrThrow(world: World, move: Move, known: Known, cache: OutcomeCache | undefined): Next {
-  const { node, event, tornAfter } = move;
+  const { node, event, tornAfter, isNoHub } = move;
   const before = world.nodes[node];
   if (before === undefined) throw new Error(`no node ${node}`);
   if (event === "crash") {
@@ -291,7 +338,7 @@ function playOrThrow(world: World, move: Move, known: Known, cache: OutcomeCache
     const after = { ...world, nodes: world.nodes.with(node, again), crashes: world.crashes + 1 };
     return { world: after, flaw: undefined, accused: [] };
   }
-  const run = (): Outcome => runCore(before, event, tornAfter, known);
+  const run = (): Outcome => runCore(before, event, tornAfter, isNoHub !== true, known);
   const { node: after, messages, flaw, accused } = cache?.outcomeOf(before, move, run) ?? run();
   const said = withSaid(world.said, node, messages);
   const bit = 1 << node;
@@ -306,21 +353,21 @@ function runCore(
   before: HonestNode,
   event: Exclude<Move["event"], "crash">,
   tornAfter: number | undefined,
+  isHub: boolean,
   known: Known,
 ): Outcome {
   const core = cloneCore(before.core);
+  setLinks(core, isHub);
   let effects: ReturnType<typeof step>;
   if (event === "timer") {
     core.deadlineTick = core.tick + 1;
     const due = core.tick > core.enteredTick;
     effects = step(core, { kind: "tick" });
-    // The model lets every node stand. One that cannot win waits for no turn, so its timer may fire at any time.
-    if (core.deadlineTick <= core.tick) effects = [...effects, ...onTimerFired(core)];
     // A tick of the timer is not yet the turn of the ranks behind the first.
     if (!due && core.tick === 1) core.tick = core.enteredTick;
   } else if (event === "due") {
     core.tick += 10;
-    core.enteredTick = beforeHeadStart(core);
+    core.enteredTick = twoTurnsAgo(core);
     effects = step(core, { kind: "tick" });
   } else if (event === "heartbeat") {
     if (core.role.kind === "leader") core.role.sentTick = -1000;

@@ -1,6 +1,6 @@
 /** Invariants of every world, and rare events that some world has to show. */
 import { holdsLockChain } from "../../consensus/log.ts";
-import { nothingMore, type State } from "../../consensus/state.ts";
+import { nothingMore, rankOf, type State } from "../../consensus/state.ts";
 import { hashAt, lastIndex } from "../../consensus/tail.ts";
 import type { Durable } from "../../wire/durable.ts";
 import { digestAt, type Segment } from "../../wire/entries.ts";
@@ -101,6 +101,7 @@ function flawOfNodes(
 function unlikeItsDisk(core: State, durable: Durable): string | undefined {
   const vote = durable.vote?.term === durable.term ? durable.vote : undefined;
   if (vote?.candidate !== core.vote?.candidate || !isSame(vote?.lock, core.vote?.lock)) return "vote";
+  if (core.term > 0 && durable.termProof?.value.term !== core.term) return "proof of the term";
   if (!isSame(durable.lock, core.lock)) return "lock";
   if (endOf(durable.tail) !== endOf(core.tail.segments)) return "log";
   return endOf(durable.displaced) === endOf(core.displaced) ? undefined : "displaced suffix";
@@ -157,6 +158,10 @@ export function goalsOf(before: World, world: World, { lies }: Bounds): string[]
     if (sought && core.role.kind === "candidate" && core.role.shownLocks.size === 0)
       goals.push("a refused candidate catches up");
     if (core.pendingCommit !== undefined) goals.push("a commit is known before its entry");
+    if (core.termProof?.$case === "timeout" && core.timeoutCertificate === undefined)
+      goals.push("a node restarts with a stored timeout certificate");
+    if (core.vote !== undefined && core.vote.candidate !== id && isFirstRankWithCertificate(core))
+      goals.push("the first rank is no hub, and votes for another");
     if (was.core.vote?.term === core.term && world.crashes > before.crashes)
       goals.push("a node restarts after its vote");
     if (
@@ -169,4 +174,8 @@ export function goalsOf(before: World, world: World, { lies }: Bounds): string[]
     }
   }
   return goals;
+}
+
+function isFirstRankWithCertificate(core: State): boolean {
+  return core.timeoutCertificate !== undefined && rankOf(core, core.config.self, core.term) === 0;
 }

@@ -23,10 +23,12 @@ import {
 } from "./world.ts";
 
 const timers = { heartbeatTicks: 2, electionTimeoutTicksMin: 6, electionTimeoutTicksMax: 9 };
-/** Enough for five terms in a row to fail, with timers that double. */
+/** Enough for ten terms in a row to fail, with timers that grow in equal steps. */
 const ticksMax = 600;
 /** No move has sent this command. */
 const newCommand = entriesOf(commands.length, 0 as Term);
+
+const greetings = new Map(honest.map((node) => [node, { throughLeaderFrom: 0, readsPings: true }]));
 
 type Node = { readonly core: State; readonly book: EvidenceBook; hasCommitted: boolean };
 type Run = { readonly nodes: readonly Node[]; readonly known: Known; readonly queue: (readonly [Node, Event])[] };
@@ -53,7 +55,7 @@ export function flawOfRecovery(world: World, known: Known): string | undefined {
 }
 
 function wake(frozen: State): Node {
-  const core = { ...cloneCore(frozen), config: { ...frozen.config, ...timers } };
+  const core = { ...cloneCore(frozen), greetings, config: { ...frozen.config, ...timers } };
   core.random = 1 + core.config.self;
   restartTimer(core);
   return { core, book: createEvidenceBook(quorum, core.tail.base), hasCommitted: false };
@@ -136,6 +138,8 @@ function eventOfBody(book: EvidenceBook, body: Body): Event | undefined {
       return { kind: "timeout", value: body.value, signature };
     case "requestVoteResponse":
       return { kind: "requestVoteResponse", value: body.value, signature };
+    case "ping":
+      return { kind: "ping", value: body.value };
     case "requestVote":
       return { kind: "requestVote", value: body.value };
     case "nack":

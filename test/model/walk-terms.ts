@@ -11,7 +11,15 @@ import { honest } from "./world.ts";
 /** Lists the moves of a node in the present world: the caller plays each move before it asks for the next. */
 type MovesAt = (node: NodeId) => readonly Move[];
 
-const chances = { wholeCluster: 0.2, loneLock: 0.7, isolation: 0.7, anyMove: 0.1, crash: 0.15, secondBatch: 0.2 };
+const chances = {
+  wholeCluster: 0.2,
+  loneLock: 0.7,
+  isolation: 0.7,
+  anyMove: 0.1,
+  crash: 0.15,
+  secondBatch: 0.2,
+  noHub: 0.7,
+};
 
 export function* walkTerms(movesAt: MovesAt, random: Random, termMax: number): Generator<Move, void> {
   // The last node that alone saw a certificate; the others often go on without it.
@@ -24,8 +32,13 @@ export function* walkTerms(movesAt: MovesAt, random: Random, termMax: number): G
     const one = (nodes: readonly NodeId[], pattern: string) => oneOf(movesAt, random, nodes, new RegExp(pattern));
     const all = (nodes: readonly NodeId[], pattern: string) => allOf(movesAt, nodes, new RegExp(pattern));
 
+    // A node that has missed the last term asks for this one only after a ping has shown it that term.
+    yield* one(group, `^PING t${term - 1}`);
     yield* all(honest, "^timer");
+    // A hub of rank 0 would stand as soon as the liar's request shows it the term.
+    if (random.chance(chances.noHub)) yield* one(group, `^as no hub: RV t${term}`);
     if (random.chance(0.7)) yield* one(group, `^RV t${term}`);
+    else if (random.chance(0.3)) yield* one(group, `^PING t${term}`);
     else yield* all(group, `^TO t${term}`);
     yield* all(group, `^RV t${term} of [012]`);
     yield* all(group, "^ranks");

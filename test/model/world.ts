@@ -9,8 +9,8 @@ import type { Waiting } from "../../consensus/pacing/command-pool.ts";
 import { createRounds } from "../../consensus/pacing/round-time.ts";
 import { createTurns, restoreLine, type Turns, waitingLines } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
-import { createRollCall } from "../../consensus/roll-call.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
+import { turnTicks } from "../../consensus/terms/timers.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
@@ -194,9 +194,17 @@ export function startCore(id: NodeId, durable: Durable): State {
   return calm(createState(config, durable));
 }
 
-/** A term that began at this tick has outlasted the head start of its first candidate. */
-export function beforeHeadStart({ config }: State): number {
-  return -config.electionTimeoutTicksMin / 2;
+/** A wait that began at this tick is over for every rank: no peer claims to be a hub, so none is longer than two turns. */
+export function twoTurnsAgo(core: State): number {
+  return -2 * turnTicks(core);
+}
+
+/** Links are no part of a world. Each move decides again whether its node is a hub, as a liar's pings could. */
+export function setLinks(core: State, isHub: boolean): void {
+  const heard = { term: 0 as Term, seeking: false, hears: isHub, hub: false, tick: core.tick };
+  for (const node of core.validators) if (node !== core.config.self) core.contacts.set(node, { heard });
+  core.seeksFromTick = twoTurnsAgo(core);
+  core.hubTick = isHub ? twoTurnsAgo(core) : undefined;
 }
 
 /**
@@ -206,16 +214,17 @@ export function beforeHeadStart({ config }: State): number {
 export function calm(core: State): State {
   const due = core.tick > core.enteredTick;
   core.tick = due ? 10 : 0;
-  core.enteredTick = due ? beforeHeadStart(core) : 0;
+  core.enteredTick = due ? twoTurnsAgo(core) : 0;
   core.deadlineTick = Number.MAX_SAFE_INTEGER;
   core.backoff = 0;
   core.failedTerms = 0;
   // A node that others ask may have been without progress for long.
   core.restartedTick = -core.config.electionTimeoutTicksMin;
   core.isAfterHandOver = false;
-  // Links decide only when a node stands, so every node may.
-  core.enteredByRank = 0;
-  core.rollCall = createRollCall(false, core.validators);
+  if (core.askedTick !== undefined) core.askedTick = core.tick;
+  core.contacts.clear();
+  core.seeksFromTick = Number.POSITIVE_INFINITY;
+  core.hubTick = undefined;
   core.sync.source = undefined;
   core.sync.fetchTick = -1_000_000;
   core.sync.fetchAttempts = 0;
@@ -230,8 +239,6 @@ export function calm(core: State): State {
   core.sync.earlyAt = core.tail.base;
   core.sync.aheadIndex = core.tail.base;
   core.tail.recent = { from: core.tail.base, hash: core.tail.baseHash, parts: [] };
-  if (core.answeredTick.size > 0) core.answeredTick.clear();
-  if (core.highestAsked.size > 0) core.highestAsked.clear();
   core.random = 1;
   for (const [node, one] of core.timeouts) core.timeouts.set(node, { ...one, tick: core.tick });
   const { role } = core;
@@ -260,15 +267,12 @@ export function cloneCore(core: State): State {
     ...core,
     sync: { ...core.sync },
     rounds: createRounds(),
-    rollCall: createRollCall(false, core.validators),
     endedTerms: { planned: 0, failed: 0 },
     pool: { ...pool, clients, turns: copyTurns(pool.turns, clients) },
     backlog: createBacklog(),
     tail: { ...core.tail, segments: [...core.tail.segments] },
     timeouts: copyOf(core.timeouts),
-    answers: copyOf(core.answers),
-    answeredTick: new Map(),
-    highestAsked: new Map(),
+    contacts: new Map(),
     heldVotes: copyOf(core.heldVotes),
     servedTick: new Map(),
     role:
@@ -307,12 +311,12 @@ export function written(durable: Durable, write: Write): Durable {
   const cut = write.truncateAfter;
   if (cut !== undefined) tail = tail.flatMap((segment) => keptOf(segment, 1, cut));
   if (write.append !== undefined) tail = [...tail, write.append];
-  const { term, vote, lock, acknowledged, commit, configuration, origin } = { ...durable, ...write };
+  const { term, termProof, vote, lock, acknowledged, commit, configuration, origin } = { ...durable, ...write };
   if (write.commit !== undefined) {
     const from = write.commit.index + 1;
     tail = tail.flatMap((segment) => keptOf(segment, from, Number.MAX_SAFE_INTEGER));
   }
-  return { configuration, origin, term, vote, lock, acknowledged, commit, tail, displaced };
+  return { configuration, origin, term, termProof, vote, lock, acknowledged, commit, tail, displaced };
 }
 
 function keptOf(segment: Segment, from: number, to: number): Segment[] {
@@ -418,12 +422,14 @@ function keyOf(core: State, durable: Durable): Fingerprint {
   addSegments(key, core.tail.segments);
   addSegments(key, core.displaced);
   addRole(key, core.role);
-  key.add(core.timeoutCertificate?.term).add(core.askedTerm);
+  key.add(core.timeoutCertificate?.term).add(Number(core.askedTick !== undefined));
+  // A peer that is shown a timeout certificate may stand. All other proofs act alike.
+  key.add(Number(core.termProof?.$case === "timeout"));
   addPoint(key, core.pendingReplication);
   addPoint(key, core.pendingCommit);
   for (const { id } of members) {
     const held = core.heldVotes.get(id);
-    key.add(core.timeouts.get(id)?.term).add(core.answers.get(id)?.term).add(held?.term);
+    key.add(Number(core.timeouts.has(id))).add(held?.term);
     addPoint(key, held?.lock);
   }
   key.add(core.pool.clients.size);
