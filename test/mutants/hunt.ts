@@ -5,6 +5,7 @@ import { adversaryOf, prepare } from "../liars/perform.ts";
 import { rows } from "../liars/registry.ts";
 import { type Adversary, nobody } from "../sim/adversary.ts";
 import type { Run } from "../sim/simulation.ts";
+import { twoFaced } from "../sim/two-faced.ts";
 import { fixedRunWith, simulatorWith, soundSimulator } from "./load-mutant.ts";
 import { malleableCrypto } from "./malleable-crypto.ts";
 import type { Mutant } from "./mutant.ts";
@@ -98,6 +99,7 @@ export function runOf(mutant: Mutant, seed: number): Run {
 function liarsFor({ liars }: Mutant, count: number): Adversary {
   if (liars === false) return nobody;
   if (liars === undefined) return rogue;
+  if (liars === twoFaced.name) return twoFaced;
   return adversaryOf(rowOf({ liars }), count);
 }
 

@@ -5,7 +5,7 @@ import { idealCrypto } from "../sim/crypto.ts";
 import { breakLinks, flawOf } from "../sim/link-outage.ts";
 import { bothWays, starAround } from "../sim/link-sets.ts";
 
-const file = "broken-links.txt";
+const files = ["pings.txt", "older-peers.txt", "broken-links.txt"];
 
 /** What breaks; undefined if nothing does. */
 export function runLinks(): { readonly invariant: string; readonly message: string } | undefined {
@@ -14,15 +14,17 @@ export function runLinks(): { readonly invariant: string; readonly message: stri
     const flaw = flawOf(breakLinks(links, 1), 2);
     if (flaw !== undefined) return { invariant: "CommitsWithAHub", message: flaw };
   }
-  const scenarios = scenariosOf(readFileSync(new URL(`../consensus/scenarios/${file}`, import.meta.url), "utf8"));
-  const differing = scenarios.find(({ text, above }) => !happens(text, above));
-  if (differing !== undefined) return { invariant: "Scenario", message: `not as written: ${differing.name}` };
-  // This is the slowest run. The hub's rank comes after the election timeout.
+  for (const file of files) {
+    const scenarios = scenariosOf(readFileSync(new URL(`../consensus/scenarios/${file}`, import.meta.url), "utf8"));
+    const differing = scenarios.find(({ text, above }) => !happens(file, text, above));
+    if (differing !== undefined) return { invariant: "Scenario", message: `not as written: ${differing.name}` };
+  }
+  // This is the slowest run. The hub has one of the last ranks.
   const flaw = flawOf(breakLinks(starAround(1, 16), 1), 4);
   return flaw === undefined ? undefined : { invariant: "CommitsWithAHub", message: flaw };
 }
 
-function happens(text: string, above: number): boolean {
+function happens(file: string, text: string, above: number): boolean {
   try {
     return replayScenario(file, text, idealCrypto(), above) === text;
   } catch {

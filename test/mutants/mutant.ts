@@ -12,7 +12,7 @@ export type Mutant = {
   readonly replace: string;
   /** Options that the hunt needs beyond those that each seed draws. */
   readonly options?: Partial<Options>;
-  /** Up to f nodes lie as in rogue.ts; or nobody, or the liar of this row in test/liars. */
+  /** Up to f nodes lie as in rogue.ts; or nobody, the "two-faced" liars of test/sim, or the liar of this row in test/liars. */
   readonly liars?: false | string;
   /** The run is that row's own among four nodes, and the row's expectation counts like an invariant. */
   readonly observes?: true;

@@ -9,6 +9,7 @@ import { clientMutants } from "./clients.ts";
 import { commitMutants } from "./commits.ts";
 import { electionMutants } from "./elections.ts";
 import { linkMutants } from "./links.ts";
+import { pingMutants } from "./pings.ts";
 import { reportMutants } from "./reports.ts";
 import { waitMutants } from "./waits.ts";
 
@@ -20,6 +21,7 @@ export const allMutants: readonly Mutant[] = [
   ...clientMutants,
   ...waitMutants,
   ...linkMutants,
+  ...pingMutants,
   ...reportMutants,
   ...catchUpMutants,
   ...changeMutants,
