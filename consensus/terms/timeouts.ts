@@ -100,7 +100,10 @@ export function onTimeout(state: State, value: Timeout, signature: Signature): E
   timeouts.set(node, { signature, tick });
   if (timeouts.size < quorum) return joinOthers(state);
   const signatures = new Map([...timeouts].map(([signer, timeout]) => [signer, timeout.signature]));
-  return enterTerm(state, { $case: "timeout", value: { term, endorsements: endorsementsOf(signatures, quorum) } });
+  const certificate = { term, endorsements: endorsementsOf(signatures, quorum) };
+  // Rank 0 counts its links by the TOs that it gets, and may lack this node's if one of the others is from a leader that stops.
+  const joined = state.askedTick === undefined ? giveUpTerm(state) : [];
+  return [...joined, ...enterTerm(state, { $case: "timeout", value: certificate })];
 }
 
 /** Of two nodes in different terms, the one that is behind gets the other's proof, and enters that term. */
