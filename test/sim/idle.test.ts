@@ -9,8 +9,8 @@ import { simulate } from "./simulation.ts";
 
 /** Copies what a tick of an idle core changes. */
 function copyOf(core: State): State {
-  const { role, sync, rounds, timeouts, answers, heldVotes } = core;
-  return { ...core, ...structuredClone({ role, sync, rounds, timeouts, answers, heldVotes }) };
+  const { role, sync, rounds, timeouts, contacts, heldVotes } = core;
+  return { ...core, ...structuredClone({ role, sync, rounds, timeouts, contacts, heldVotes }) };
 }
 
 test("ticks that count as idle have no effect, and both leaders and followers have them", (t) => {
@@ -41,6 +41,8 @@ test("ticks that count as idle have no effect, and both leaders and followers ha
 
 test("a follower whose leader's connection has closed does not sleep through the overdue heartbeat", (t) => {
   const state = following(1, 1);
+  // A node that has just entered a term finds out at its next tick that it need not seek.
+  ticks(state, 1);
   t.true(idleTicks(state) > 0);
   step(state, { kind: "disconnected", node: 1 });
   let asked = [];
