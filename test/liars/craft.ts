@@ -15,6 +15,7 @@ import type {
   RequestVoteResponse,
   Signature,
   Term,
+  TermProof,
 } from "../../wire/types.ts";
 import type { Envelope, Lair } from "../sim/adversary.ts";
 import { keyOf } from "../sim/world.ts";
@@ -45,6 +46,14 @@ export function endHashOf(lair: Lair, prevIndex: number, prevHash: Digest, entri
 export function tellAll({ lair }: Stage, from: NodeId, body: Body, to?: readonly NodeId[]): void {
   const frame = lair.sign(from, body);
   for (const node of to ?? lair.members.validators.keys()) if (node !== from) lair.send(from, node, frame);
+}
+
+/** A liar's ping from this term, which claims everything, to each of these nodes. */
+export function pingAll({ lair }: Stage, node: NodeId, term: Term, peers: readonly NodeId[], proof?: TermProof): void {
+  for (const to of peers) {
+    const value = { term, node, to, seeking: true, hears: true, hub: true, proof };
+    if (to !== node) lair.send(node, to, lair.sign(node, { $case: "ping", value }));
+  }
 }
 
 /** The signature of a frame that is well formed. */

@@ -11,6 +11,7 @@ import { hiddenDelays } from "./rows/hidden-delays.ts";
 import { leaders } from "./rows/leaders.ts";
 import { memory } from "./rows/memory.ts";
 import { slowLeaders } from "./rows/slow-leaders.ts";
+import { twoFacedRows } from "./rows/two-faced.ts";
 import { voters } from "./rows/voters.ts";
 import { waiting } from "./rows/waiting.ts";
 import { withheldCertificates } from "./rows/withheld-certificates.ts";
@@ -21,6 +22,7 @@ export const rows: readonly Row[] = [
   ...hiddenDelays,
   ...withheldCertificates,
   ...voters,
+  ...twoFacedRows,
   ...forgers,
   ...clients,
   ...memory,

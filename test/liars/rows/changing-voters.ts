@@ -5,7 +5,7 @@ import type { Envelope } from "../../sim/adversary.ts";
 import { keyOf } from "../../sim/world.ts";
 import { idIn } from "../../wire/id-in.ts";
 import { type Behaviour, must, mustTell, type Sight, type Stage } from "../behaviour.ts";
-import { grantOf, tellAll } from "../craft.ts";
+import { grantOf, pingAll, tellAll } from "../craft.ts";
 import { signIn } from "../craft-changes.ts";
 import { mustRefuse, refusals } from "../refusals.ts";
 
@@ -15,7 +15,8 @@ import { changing, endsInChange } from "./changes.ts";
 type Past = { readonly id: Digest; readonly frames: Uint8Array[]; readonly bodies: Body[] };
 
 /** Shows a later configuration what one before it said: votes as they are, and certificates in the liar's own messages. */
-function showPast({ lair, tell }: Stage, node: NodeId, past: Past): void {
+function showPast(stage: Stage, node: NodeId, past: Past): void {
+  const { lair, tell } = stage;
   const term = ((lair.actors(node)?.consensus.core.term ?? 0) + 1) as Term;
   for (const to of lair.everyone) {
     if (to === node) continue;
@@ -23,6 +24,9 @@ function showPast({ lair, tell }: Stage, node: NodeId, past: Past): void {
     for (const body of past.bodies) lair.send(node, to, lair.sign(node, body));
     lair.send(node, to, lair.sign(node, { $case: "timeout", value: { term, node } }));
   }
+  for (const { $case, value } of past.bodies)
+    if ($case === "requestVote" && value.timeout !== undefined)
+      pingAll(stage, node, value.term, lair.everyone, { $case: "timeout", value: value.timeout });
   tell("showed the past");
 }
 

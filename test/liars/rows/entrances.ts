@@ -178,13 +178,14 @@ export const entrances: readonly Encounter[] = [
   {
     ...knocking,
     id: "B46v",
-    name: "floods of valid messages: one signed TO, NACK and vote, repeated as fast as possible",
+    name: "floods of valid messages: one signed TO, ping, NACK and vote, repeated as fast as possible",
     mustObserve: "one of each is checked and accepted every 20 ms; all votes of an honest peer are accepted meanwhile",
     run: (limits) =>
       atEntrance(limits, async (entrance) => {
         const liar = 2 as NodeId;
         const repeated: readonly Body[] = [
           { $case: "timeout", value: { term: 9 as Term, node: liar } },
+          { $case: "ping", value: { ...bodyOf("ping").value, node: liar, to: 0 as NodeId, proof: undefined } },
           { $case: "nack", value: { ...bodyOf("nack").value, node: liar } },
           { $case: "commitVote", value: { term: 1 as Term, node: liar, index: 9_999 as LogIndex, hash: digest(1) } },
         ];

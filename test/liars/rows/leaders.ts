@@ -121,7 +121,7 @@ const dripMs = 360;
 function commitsInTime(sight: Sight): void {
   mustTell(sight, "kept silent");
   const { liars } = sight.stage;
-  waitsAtMost(sight, 2 * timeoutMs * (2 ** liars.length - 1) + 100 * liars.length);
+  waitsAtMost(sight, timeoutMs * liars.length * (liars.length + 1) + 100 * liars.length);
 }
 
 function replacedInTime(sight: Sight): void {
@@ -232,7 +232,7 @@ export const leaders: readonly Behaviour[] = [
     family: "leaders",
     id: "B03",
     name: "leaders that become silent after their election",
-    mustObserve: "commands commit within two timeouts for one liar, doubled for each further one",
+    mustObserve: "commands commit within two timeouts for the first liar, four more for the second, and so on",
     nodes: allSizes,
     liars: aPair,
     weather: false,

@@ -2,7 +2,7 @@
 import type { LogIndex, NodeId, Term } from "../../../wire/types.ts";
 import type { Envelope, Said, Tricks } from "../../sim/adversary.ts";
 import { allOfThem, allSizes, aPair, type Behaviour, must, mustTell, type Stage } from "../behaviour.ts";
-import { madeUpHash, tellAll } from "../craft.ts";
+import { madeUpHash, pingAll, tellAll } from "../craft.ts";
 import { ghostLeader } from "../ghost-leader.ts";
 import { heldEntries } from "./leaders.ts";
 
@@ -148,6 +148,7 @@ export const memory: readonly Behaviour[] = [
             tellAll(stage, node, { $case: "appendEntriesResponse", value: point }, honest);
             tellAll(stage, node, { $case: "commitVote", value: point }, honest);
             tellAll(stage, node, { $case: "timeout", value: { term: (5 + far) as Term, node } }, honest);
+            pingAll(stage, node, (5 + far) as Term, honest);
           }
         }
         tell("flooded the future");

@@ -22,7 +22,7 @@ import {
   type Stage,
   tellProven,
 } from "../behaviour.ts";
-import { createVoteBook, endHashOf, entryOf, grantOf, madeUpHash, signatureOf, tellAll } from "../craft.ts";
+import { createVoteBook, endHashOf, entryOf, grantOf, madeUpHash, pingAll, signatureOf, tellAll } from "../craft.ts";
 import { hugeTimeout } from "../raw-timeout.ts";
 import { mustRefuse } from "../refusals.ts";
 
@@ -133,6 +133,7 @@ export const voters: readonly Behaviour[] = [
         term = lair.choose.chance(0.02) ? Number.MAX_SAFE_INTEGER : term + 1;
         if (term === Number.MAX_SAFE_INTEGER) stage.tell("asked for the last term");
         tellAll(stage, liar, { $case: "timeout", value: { term: term as Term, node: liar } }, honest);
+        pingAll(stage, liar, term as Term, honest);
         if (term === Number.MAX_SAFE_INTEGER) term = 1_000;
         if (lair.choose.chance(0.02)) {
           stage.tell("asked for a term beyond numbers");
