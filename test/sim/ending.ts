@@ -2,7 +2,7 @@
  * How a run ends: faults heal, up to f nodes may stay away for good, and the others have to answer every command and agree (L2,
  * L3, L7, L9), keep their leader while nothing is wrong (L4, L5), commit a new command soon (L1, L2), and come back from a stop
  * of all of them at once with everything they answered (L8). Last, they have to agree on a new checkpoint. In some runs, links stay
- * broken at first, and the cluster has to answer in spite of them.
+ * broken at first, and the cluster has to answer in spite of them, also after a shutdown of all nodes.
  */
 import { standingOf } from "../../consensus/request-window.ts";
 import type { State as Core } from "../../consensus/state.ts";

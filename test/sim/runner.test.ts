@@ -11,10 +11,12 @@ import { type Adversary, nobody } from "./adversary.ts";
 import { calm } from "./options.ts";
 import { runOnCores } from "./run-on-cores.ts";
 import { differing } from "./run-seed.ts";
-import { readRun, savedRunOf, saveRun } from "./saved-run.ts";
+import { readRun, replay, savedRunOf, saveRun } from "./saved-run.ts";
 import { kindOf, shrink } from "./shrink.ts";
 import { type Run, simulate } from "./simulation.ts";
 import { replayTape, seededTape, unpackStreams } from "./tape.ts";
+import { twoFaced } from "./two-faced.ts";
+import { broken, type Invariant } from "./world.ts";
 
 const forgetTerm = (durable: Durable): Durable => ({ ...durable, term: 0 as Term, vote: undefined });
 const rough = { ...calm, crashEveryMs: 300, loss: 0.05, commands: 4, faultMs: 1_200 };
@@ -54,6 +56,20 @@ test("a failing run is shrunk and saved; replayed, it breaks the same invariant 
   t.is(again.failure?.invariant, saved.invariant);
   // With the rule in its place the same tape breaks nothing.
   t.is(simulate({ seed, options, tape: replayTape(unpackStreams(saved.tape)) }).failure, undefined);
+});
+
+test("a saved run with two-faced liars replays with the same trace", (t) => {
+  const noPings: Invariant = {
+    name: "NoPingOfALiar",
+    onStep: ({ liars }, _, __, mail) => {
+      if (mail.kind === "ping" && liars.has(mail.value.node)) broken("NoPingOfALiar", "one arrives");
+    },
+  };
+  const rest = { watch: [noPings] };
+  const seed = failingSeed({ options: rough, adversary: twoFaced, ...rest });
+  const small = shrink({ seed, options: rough, adversary: twoFaced, rest, budgetMs: 500, simulate });
+  const saved = small && savedRunOf(small, twoFaced.name, "A liar pings.");
+  t.like(saved && replay(saved, rest), { traceHash: saved?.traceHash, failure: { invariant: "NoPingOfALiar" } });
 });
 
 test("a file that is no saved run is refused with a reason", (t) => {
@@ -108,6 +124,7 @@ test("threads run each seed once", async (t) => {
 test("unknown options and wrong numbers are refused with one line", (t) => {
   for (const [words, line] of [
     [["--schedle", "3"], /^Unknown option '--schedle'; npm run sim -- --help lists the options\n$/],
+    [["--adversary", "x"], /^--adversary must be nobody or two-faced; is x\n$/],
     [["--nodes", "14"], /^--nodes must be a whole number from 1 to 13; is 14\n$/],
   ] as const) {
     const { status, stderr } = spawnSync(process.execPath, [program, ...words], { encoding: "utf8" });

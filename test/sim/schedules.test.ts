@@ -4,6 +4,7 @@ import { cases, isSlowTier } from "../search-size.ts";
 import { calm, orderly } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { simulate } from "./simulation.ts";
+import { twoFaced } from "./two-faced.ts";
 import type { Invariant } from "./world.ts";
 
 const count = cases(isSlowTier ? 25 : 12);
@@ -17,6 +18,22 @@ test(`${count} schedules keep every invariant and heal`, async (t) => {
   t.true(reports.some((report) => report.terms > 4));
   t.true(sum(reports, (report) => report.commands) > 36 * count);
   t.true(sum(reports, (report) => report.clients.restarts) > 0.8 * count);
+});
+
+test("clusters answer next to two-faced liars and broken links, also after a shutdown in any order", (t) => {
+  const seen = { stopping: 0, ping: 0 };
+  const watch: Invariant = {
+    name: "Seen",
+    onStep: (_, __, ___, { kind }) => {
+      if (kind === "stopping" || kind === "ping") seen[kind]++;
+    },
+  };
+  for (let seed = 1; seed <= cases(6); seed++) {
+    const brokenLinks = seed % 2 === 0 ? "oneWay" : "bothWays";
+    const options = { ...calm, nodes: seed % 3 === 0 ? 7 : 4, faultMs: 1_000, brokenLinks, shutdowns: true } as const;
+    t.is(simulate({ seed, options, adversary: twoFaced, watch: [watch] }).failure, undefined, `seed ${seed}`);
+  }
+  t.true(seen.stopping >= 3 * cases(6) && seen.ping > 0, JSON.stringify(seen));
 });
 
 test("every invariant holds when results expire before their lost answers are repeated", (t) => {
