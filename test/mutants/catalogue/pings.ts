@@ -107,6 +107,14 @@ const asking: readonly Mutant[] = [
     ...fixed,
   },
   {
+    name: "enters-without-asking",
+    breaks: "a node that completes a timeout certificate sends no TO, so rank 0 waits a turn for pings",
+    file: "consensus/terms/timeouts.ts",
+    find: "[...joined, ...enterTerm(",
+    replace: "[...enterTerm(",
+    ...fixed,
+  },
+  {
     name: "timeout-not-repeated",
     breaks: "a node repeats its TO only when its timer fires again",
     file: "consensus/terms/timeouts.ts",
