@@ -5,7 +5,7 @@
  * broken at first, and the cluster has to answer in spite of them, also after a shutdown of all nodes.
  */
 import { standingOf } from "../../consensus/request-window.ts";
-import type { State as Core } from "../../consensus/state.ts";
+import { type State as Core, nothingMore } from "../../consensus/state.ts";
 import { lastIndex } from "../../consensus/tail.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
@@ -70,7 +70,7 @@ type State = Around & {
   drawnAt: number;
   reached: boolean;
   mayPrune: boolean;
-  /** When a node that does not stay away last signed a ping or a TO. */
+  /** When a validator that does not stay away last signed a ping or a TO. */
   soughtMs: number;
 };
 
@@ -79,7 +79,7 @@ export function createEnding(around: Around): Ending {
   const watch: Invariant = {
     name: "CalmIsSilent",
     onSign: (_, node, { $case }) => {
-      if (($case === "ping" || $case === "timeout") && run.core.includes(node)) run.soughtMs = run.schedule.now();
+      if (($case === "ping" || $case === "timeout") && present(run).includes(node)) run.soughtMs = run.schedule.now();
     },
   };
   return { heal: () => heal(run), isReached: () => run.reached, mayPrune: () => run.mayPrune, watch };
@@ -251,7 +251,10 @@ function restCalm(run: State): void {
 function awaitSilence(run: State, then: () => void): void {
   const timeoutMs = run.options.electionTicksMax * run.options.tickMs;
   const isSilent = (): boolean => run.schedule.now() - run.soughtMs > timeoutMs;
-  waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
+  // A snapshot has replaced entries that this node had acknowledged. It acknowledges nothing more in this term, so it asks for the next.
+  const isStuck = ({ actors }: SimNode): boolean => actors?.consensus.core.acknowledged === nothingMore;
+  if (present(run).some(isStuck)) then();
+  else waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
 }
 
 /** The term that all nodes are in, under one leader, with timers as short as they begin and clocks that fit together. */

@@ -69,7 +69,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
-    ...[2, 15, 18, 52].map((seed) => ({ seed, options: formerOnly })),
+    ...[2, 15, 18, 95].map((seed) => ({ seed, options: formerOnly })),
     ...[4, 9, 10, 14].map((seed) => ({ seed, options: manyElections })),
     { seed: 4, options: displacing },
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
