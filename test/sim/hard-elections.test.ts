@@ -1,19 +1,20 @@
 /** docs/internals/elections.md: with default timers, an honest hub leads in its turn at the latest, whatever f liars do. */
 import test, { type ExecutionContext } from "ava";
-import { faultyMax } from "../../wire/quorum.ts";
 import { cases, searchSeed } from "../search-size.ts";
 import {
   besiege,
   drawShutdown,
   drawSiege,
   firstLeader,
+  hubComesLast,
+  luringFace,
   type Siege,
   shutDownFour,
   startAgain,
 } from "./hard-elections.ts";
 import { pass, startOutage, waitsMs } from "./link-outage.ts";
 import { bothWays, idsOf } from "./link-sets.ts";
-import { noAbuse, type PingAbuse } from "./ping-abuse.ts";
+import { noAbuse } from "./ping-abuse.ts";
 import { type SimNode, stallDisk } from "./sim-node.ts";
 import { type Face, silentFace } from "./two-faced.ts";
 
@@ -47,15 +48,6 @@ for (const votes of [false, true]) {
   });
 }
 
-/** In term 3, the honest nodes that lack one link each have the first ranks. The liars follow, and then the hub, node 1. */
-function hubComesLast(nodes: number, face: Face, abuse: PingAbuse = noAbuse): Siege {
-  const faulty = faultyMax(nodes);
-  const byRank = idsOf(nodes).map((rank) => (rank + 3) % nodes);
-  const pairs = idsOf(faulty).map((pair) => [byRank[2 * pair] ?? 0, byRank[2 * pair + 1] ?? 0] as const);
-  const liars = byRank.slice(2 * faulty).filter((node) => node !== 1);
-  return { links: bothWays(nodes, pairs), liars, plot: () => ({ faceOf: () => face, abuse }) };
-}
-
 const onlyAnswers: Face = { ...silentFace, claimsLink: true, givesTimeouts: true };
 
 for (const nodes of [4, 7, 10]) {
@@ -65,8 +57,7 @@ for (const nodes of [4, 7, 10]) {
 }
 
 test("seven nodes answer although liars also elect nodes that cannot commit, and lead without ordering anything", (t) => {
-  const face = { ...onlyAnswers, claimsHub: true, votes: true, stands: true };
-  t.true(assertAnswers(t, hubComesLast(7, face), searchSeed) > 4);
+  t.true(assertAnswers(t, hubComesLast(7, luringFace), searchSeed) > 4);
 });
 
 test("seven nodes answer next to two broken links while two disks hang", (t) => {

@@ -9,9 +9,10 @@ import type { PeerLair } from "./adversary.ts";
 import type { ClosedLoopClusterOptions } from "./closed-loop-cluster.ts";
 import { type Outage, pass, startOutage, timeoutMs, waitsMs } from "./link-outage.ts";
 import { bothWays, describeLinks, drawLinkSet, hubsOf, idsOf, type LinkSet } from "./link-sets.ts";
+import { noAbuse, type PingAbuse } from "./ping-abuse.ts";
 import { shuffled } from "./random.ts";
 import { slowDownLinks } from "./slow-links.ts";
-import { drawPlot, type Plot, startTwoFaced } from "./two-faced.ts";
+import { drawPlot, type Face, type Plot, startTwoFaced } from "./two-faced.ts";
 
 export type Wait = {
   /** The longest wait of a command. */
@@ -60,6 +61,25 @@ export function drawSiege(nodes: number, seed: number): Siege {
   }
 }
 
+/** In term 3, the honest nodes that lack one link each have the first ranks. The liars follow, and then the hub, node 1. */
+export function hubComesLast(nodes: number, face: Face, abuse: PingAbuse = noAbuse): Siege {
+  const faulty = faultyMax(nodes);
+  const byRank = idsOf(nodes).map((rank) => (rank + 3) % nodes);
+  const pairs = idsOf(faulty).map((pair) => [byRank[2 * pair] ?? 0, byRank[2 * pair + 1] ?? 0] as const);
+  const liars = byRank.slice(2 * faulty).filter((node) => node !== 1);
+  return { links: bothWays(nodes, pairs), liars, plot: () => ({ faceOf: () => face, abuse }) };
+}
+
+/** Helps every candidate to win and none to commit, and orders nothing as a leader. */
+export const luringFace: Face = {
+  claimsLink: true,
+  claimsHub: true,
+  givesTimeouts: true,
+  votes: true,
+  stands: true,
+  acknowledges: false,
+};
+
 /** Returns a cluster of four idle nodes that have stopped in this order, a second apart. */
 export function shutDownFour(stops: readonly number[], seed: number, options: ClosedLoopClusterOptions = {}): Outage {
   const outage = startOutage(4, seed, undefined, options);
@@ -104,6 +124,11 @@ function liarsRow(nodes: number, runs: number): Row {
   return { title: `two-faced liars, ${nodes} nodes`, runs, measure: (seed) => besiege(drawSiege(nodes, seed), seed) };
 }
 
+function worstRow(nodes: number, runs: number): Row {
+  const measure = (seed: number): Wait => besiege(hubComesLast(nodes, luringFace), seed);
+  return { title: `the hub comes last, ${nodes} nodes`, runs, measure };
+}
+
 function slowRow(nodes: number, runs: number): Row {
   const measure = (seed: number): Wait => ({ ms: slowDownLinks(nodes, seed), terms: 0, about: `seed ${seed}` });
   return { title: `slow links, ${nodes} nodes`, runs, measure };
@@ -112,7 +137,15 @@ function slowRow(nodes: number, runs: number): Row {
 if (import.meta.main) {
   const [wanted = "", count, first = "1"] = process.argv.slice(2);
   const shutdown = { title: "three of four return from a shutdown", runs: 72, measure: drawShutdown };
-  const rows = [liarsRow(4, 40), liarsRow(7, 20), liarsRow(10, 8), shutdown, slowRow(4, 9), slowRow(22, 3)];
+  const withLiars = [
+    liarsRow(4, 40),
+    liarsRow(7, 20),
+    liarsRow(10, 8),
+    worstRow(4, 9),
+    worstRow(7, 5),
+    worstRow(10, 3),
+  ];
+  const rows = [...withLiars, shutdown, slowRow(4, 9), slowRow(22, 3)];
   for (const { title, runs, measure } of rows.filter((row) => row.title.includes(wanted))) {
     const waits = idsOf(Number(count ?? runs)).map((at) => measure(Number(first) + at));
     waits.sort((a, b) => a.ms - b.ms);
