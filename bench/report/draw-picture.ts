@@ -51,13 +51,13 @@ export async function renderSvg(spec: Picture["spec"]): Promise<string> {
   }
 }
 
-/** The package ships the published pictures. Vega writes invisible shapes for each group, and coordinates with 15 decimals. */
+/** The package ships the published pictures. Vega writes invisible shapes for each group, unused classes, default values, and coordinates with 15 decimals. */
 function compacted(svg: string): string {
   return svg
     .replaceAll(/<path class="(?:fore|back)ground" aria-hidden="true" d="(?:M0,0h0v0h0Z)?"[^>]*\/>/g, "")
     .replaceAll(/<[a-z][^>]*>/g, (tag) =>
       tag
-        .replaceAll(' pointer-events="none"', "")
+        .replaceAll(/ (?:pointer-events="none"|class="[^"]*"|opacity="1"|stroke-width="1")/g, "")
         .replaceAll(/ (?:d|transform|x2|y2)="[^"]*"/g, (geometry) => geometry.replaceAll(/(\.\d\d)\d+/g, "$1")),
     );
 }
