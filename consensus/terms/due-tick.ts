@@ -5,8 +5,8 @@ import { hears } from "./pings.ts";
 import { scaled, turnTicks } from "./timers.ts";
 
 /**
- * The tick from which on a candidate may stand and get votes. Candidates and voters use this same function. Ranks above 0 wait for the
- * first pings, which show whether a lower rank can win.
+ * The tick from which on a candidate may stand and get votes. Candidates and voters use this same function. Ranks above 0 count from a turn
+ * after the term began: by then all nodes seek, and their pings show whether a lower rank can win.
  */
 export function dueTick(state: State, candidate: NodeId, fromTick: number = state.enteredTick): number {
   const { validators, term, config, contacts } = state;
@@ -17,5 +17,5 @@ export function dueTick(state: State, candidate: NodeId, fromTick: number = stat
   const hubs = earlier.filter((node) => (isSelf(node) ? state.hubTick !== undefined : contacts.get(node)?.heard?.hub));
   const turn = turnTicks(state);
   const waitTicks = earlier.length === 0 ? Math.min(rank * config.candidateDelayTicks, turn) : turn * (1 + hubs.length);
-  return Math.max(fromTick, state.seeksFromTick) + scaled(state, waitTicks);
+  return Math.max(fromTick, state.enteredTick + turn) + scaled(state, waitTicks);
 }

@@ -5,7 +5,7 @@
 import type { NodeId, Ping, Term, TermProof } from "../../wire/types.ts";
 import type { Effect } from "../protocol.ts";
 import { leaderOf, type State } from "../state.ts";
-import { isRecent, pingTicks, seesProgress, turnTicks } from "./timers.ts";
+import { hasAskedRecently, isRecent, pingTicks, seesProgress, turnTicks } from "./timers.ts";
 
 type Claims = Pick<Ping, "seeking" | "hears" | "hub">;
 
@@ -17,6 +17,8 @@ export type Contact = {
   sent?: Claims & { readonly tick: number };
   /** When the peer's newest TO came, for whichever term. */
   timeoutTick?: number;
+  /** When the peer's connection closed, unless it has greeted since. */
+  closedTick?: number;
   /** When this node last answered a TO of the peer (older-peers.ts). */
   answeredTick?: number;
 };
@@ -32,6 +34,11 @@ export function readsPings({ greetings }: State, node: NodeId): boolean {
   return greetings.get(node)?.readsPings === true;
 }
 
+/** Messages that were still being verified when their connection closed say nothing about the link. */
+function isClosed({ tick, config }: State, { closedTick }: Contact): boolean {
+  return closedTick !== undefined && tick - closedTick < config.electionTimeoutTicksMin;
+}
+
 export function isSeeking({ tick, seeksFromTick }: State): boolean {
   return tick >= seeksFromTick;
 }
@@ -42,10 +49,9 @@ export function isSeeking({ tick, seeksFromTick }: State): boolean {
  */
 export function updateSeeking(state: State): void {
   const hasProgress = seesProgress(state);
-  const hasAskedRecently = state.askedTick !== undefined && isRecent(state, state.askedTick);
   const isStalled = !hasProgress && leaderOf(state) !== undefined;
   const fromTick = Math.min(state.seeksFromTick, state.tick + (isStalled ? 0 : turnTicks(state)));
-  state.seeksFromTick = hasProgress && !hasAskedRecently ? Number.POSITIVE_INFINITY : fromTick;
+  state.seeksFromTick = hasProgress && !hasAskedRecently(state) ? Number.POSITIVE_INFINITY : fromTick;
 }
 
 /**
@@ -73,7 +79,8 @@ export function updateHub(state: State): void {
     if (heard !== undefined && tick - heard.tick >= config.electionTimeoutTicksMin) contact.heard = undefined;
     if (isLinked(state, node, contact)) linked++;
     const hasRecentTimeout = timeoutTick !== undefined && isRecent(state, timeoutTick);
-    if (contact.heard === undefined && !hasRecentTimeout && !isSeeking(state)) contacts.delete(node);
+    if (contact.heard === undefined && !hasRecentTimeout && !isClosed(state, contact) && !isSeeking(state))
+      contacts.delete(node);
   }
   state.hubTick = linked >= state.quorum ? (state.hubTick ?? tick) : undefined;
 }
@@ -106,7 +113,13 @@ export function pingIfDue(state: State): Effect[] {
 /** Keeps a peer's ping. Pings have no nonce, but a term never falls: an earlier term than before marks a delayed or replayed one. */
 export function recordPing(state: State, { node, term, seeking, hears, hub }: Ping): void {
   const contact = contactOf(state, node);
+  if (isClosed(state, contact)) return;
   if (term >= (contact.heard?.term ?? 0)) contact.heard = { term, seeking, hears, hub, tick: state.tick };
+}
+
+export function recordTimeout(state: State, node: NodeId): void {
+  const contact = contactOf(state, node);
+  if (!isClosed(state, contact)) contact.timeoutTick = state.tick;
 }
 
 /**

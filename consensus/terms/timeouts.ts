@@ -8,8 +8,16 @@ import type { Effect, Outgoing } from "../protocol.ts";
 import { leaderOf, type State } from "../state.ts";
 import { candidacyIfDue, enterTerm } from "./election.ts";
 import { answerOlderPeer, supportWithoutProof } from "./older-peers.ts";
-import { contactOf, isSeeking, lastPings, pingIfDue, recordPing, showTerm, updateHub } from "./pings.ts";
-import { beginBackoff, drawTimeout, isRecent, leaderGivesUp, pingTicks, seesProgress } from "./timers.ts";
+import { isSeeking, lastPings, pingIfDue, recordPing, recordTimeout, showTerm, updateHub } from "./pings.ts";
+import {
+  beginBackoff,
+  drawTimeout,
+  hasAskedRecently,
+  isRecent,
+  leaderGivesUp,
+  pingTicks,
+  seesProgress,
+} from "./timers.ts";
 
 /**
  * Asks everyone for the next term. This promises nothing. A node asks for no later term: signatures do not expire, so a liar could save
@@ -33,12 +41,13 @@ export function repeatTimeout(state: State): Effect[] {
 
 export function onDisconnected({ role, tick, contacts }: State, node: NodeId): Effect[] {
   if (role.kind === "follower" && role.leader === node) role.closed = { tick, heardTick: tick };
-  contacts.delete(node);
+  contacts.set(node, { closedTick: tick });
   return [];
 }
 
 /** A dialer replaces its connection now and then. If the leader is back at once, its process has not ended. */
-export function onGreeted({ role, tick, config }: State, node: NodeId): void {
+export function onGreeted({ role, tick, config, contacts }: State, node: NodeId): void {
+  if (contacts.get(node)?.closedTick !== undefined) contacts.delete(node);
   if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return;
   if (tick - role.closed.tick <= config.heartbeatTicks) role.closed = undefined;
 }
@@ -93,7 +102,7 @@ export function onTimerFired(state: State): Effect[] {
 export function onTimeout(state: State, value: Timeout, signature: Signature): Effect[] {
   const { node, term } = value;
   const { timeouts, tick, quorum } = state;
-  if (node !== state.config.self) contactOf(state, node).timeoutTick = tick;
+  if (node !== state.config.self) recordTimeout(state, node);
   updateHub(state);
   if (term <= state.term) return [...answerOlderPeer(state, value), ...candidacyIfDue(state)];
   if (term > state.term + 1) return [];
@@ -102,7 +111,7 @@ export function onTimeout(state: State, value: Timeout, signature: Signature): E
   const signatures = new Map([...timeouts].map(([signer, timeout]) => [signer, timeout.signature]));
   const certificate = { term, endorsements: endorsementsOf(signatures, quorum) };
   // Rank 0 counts its links by the TOs that it gets, and may lack this node's if one of the others is from a leader that stops.
-  const joined = state.askedTick === undefined ? giveUpTerm(state) : [];
+  const joined = hasAskedRecently(state) ? [] : giveUpTerm(state);
   return [...joined, ...enterTerm(state, { $case: "timeout", value: certificate })];
 }
 

@@ -50,6 +50,10 @@ export function isRecent(state: State, tick: number): boolean {
   return tick >= state.tick - scaled(state, state.config.electionTimeoutTicksMax);
 }
 
+export function hasAskedRecently(state: State): boolean {
+  return state.askedTick !== undefined && isRecent(state, state.askedTick);
+}
+
 /** A random election timeout between the two bounds. */
 export function drawTimeout(state: State): number {
   const { electionTimeoutTicksMin: min, electionTimeoutTicksMax: max } = state.config;

@@ -19,7 +19,7 @@ import {
 
 const timers = { electionTimeoutTicksMin: 40, electionTimeoutTicksMax: 40 };
 
-/** A node that has been seeking, and has just entered term `count`, in which each node's rank is its id. */
+/** A node that has been seeking, a turn after it entered term `count`, in which each node's rank is its id. The waits begin now. */
 function entered(self: number, count = 7, changes: Partial<Config> = {}): State {
   const ids = Array.from({ length: count }, (_, id) => id);
   const state = greetAll(core({ ...timers, self: self as NodeId, ...changes }, validatorsOf(...ids)));
@@ -27,7 +27,8 @@ function entered(self: number, count = 7, changes: Partial<Config> = {}): State 
   const peer = (self + 1) % count;
   step(state, ping(count, peer, { proof: { $case: "timeout", value: timeoutCertificate(count) } }));
   step(state, { kind: "disconnected", node: peer as NodeId });
-  return greetAll(state);
+  ticks(greetAll(state), 10);
+  return state;
 }
 
 type Pings = Readonly<Record<number, Claims>>;
@@ -94,6 +95,16 @@ test("a node that becomes a hub late counts its wait from then, so the ranks kee
   t.is(ticksUntilVote(state, { 3: hears, 4: hears, 5: hears, 6: hears }), 12);
 });
 
+test("voters that started at different times agree on when rank 1 is due, so a late rank 0 cannot split their votes", (t) => {
+  const waits = [1, 5, 30].map((ticksSinceStart) => {
+    const state = greetAll(core({ ...timers, self: 3 as NodeId }));
+    ticks(state, ticksSinceStart);
+    step(state, requestVote(4, 1));
+    return ticksUntilVote(state, {});
+  });
+  t.deepEqual(waits, [16, 16, 16]);
+});
+
 test("the only hub of 22 nodes stands long before the timer fires, although it has the last rank", (t) => {
   const state = entered(21, 22, { candidateDelayTicks: 40 });
   const others = Object.fromEntries(Array.from({ length: 21 }, (_, node) => [node, hears]));
@@ -120,8 +131,8 @@ test("a node that has only joined the others agrees with them on when a candidat
     }),
   );
   t.deepEqual(waits, [
-    [6, 6],
-    [9, 9],
-    [12, 12],
+    [10 + 6, 10 + 6],
+    [10 + 9, 10 + 9],
+    [10 + 12, 10 + 12],
   ]);
 });

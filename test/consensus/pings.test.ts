@@ -233,3 +233,37 @@ test("a node that is no hub does not stand when it gives up the term", (t) => {
   t.true(sent.includes("TO(5) to everyone, once durable"));
   t.is(state.vote, undefined);
 });
+
+test("a stopping leader counts as no link, in whichever order its last ping, its TO and the close arrive", (t) => {
+  const events = { ping: ping(3, 3), timeout: timeout(4, 3), close: { kind: "disconnected", node: 3 } };
+  for (const order of ["ping timeout close", "ping close timeout", "close ping timeout"]) {
+    const state = greetAll(following(3, 3));
+    for (const name of order.split(" ")) step(state, events[name]);
+    for (const node of [0, 1]) step(state, timeout(4, node));
+    t.is(Number(state.term), 4, order);
+    for (let tick = 0; tick < 100; tick++) {
+      step(state, ping(4, 1, { hears: true }));
+      ticks(state, 1);
+    }
+    t.is(state.role.kind, "follower", order);
+  }
+});
+
+test("a peer's pings count again as soon as it has greeted after a close", (t) => {
+  const state = seeking();
+  step(state, { kind: "disconnected", node: 1 });
+  for (const node of [1, 2]) step(state, ping(1, node, { hears: true }));
+  t.false(isHub(state));
+  step(greetAll(state), ping(1, 1, { hears: true }));
+  t.true(isHub(state));
+});
+
+test("a node whose own TO is no longer recent sends it again when it completes a certificate", (t) => {
+  const state = seeking();
+  ticks(state, 10);
+  step(state, timeout(2, 0));
+  ticksWithLeader(state, 100);
+  t.not(state.askedTick, undefined);
+  step(state, timeout(2, 1));
+  t.true(messages(step(state, timeout(2, 2))).includes("TO(2) to everyone"));
+});
