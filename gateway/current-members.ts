@@ -37,12 +37,12 @@ export async function untilMembersAreCurrent(
   const begunAt = performance.now();
   let index: number | undefined;
   let isOver = false;
+  // The client rejects when it closes, which may be long after this function has returned.
   const asking = source
     .askMembersIndex()
+    .catch(() => undefined)
     .then((answer) => {
       index = answer;
-    })
-    .finally(() => {
       isOver = true;
     });
   do await waitFor(asking, lookMs, signal);
