@@ -77,8 +77,8 @@ export async function readWithMembers(
 
 /** These answers are the members. Verbs and the SDK read names from them. */
 const memberPaths = ["/v1/members", "/v1/changes"];
-/** A name, alone or in JSON. */
-const nameInParameter = /(^|")@[A-Za-z\d]/;
+/** A name, alone or in JSON, which may write any character as an escape. */
+const nameInParameter = /(^|")(@|\\u0040)/;
 
 /** Makes a read that lists the members, or has a name in a parameter, wait for the latest change or else say that it may be old. */
 export function withCurrentMembers<R extends ServedRoute>(route: R, source: MemberSource): R {

@@ -1,7 +1,13 @@
 /** Which reads make a gateway confirm the members, and how its wait for the validators ends. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import test from "ava";
-import { type MemberSource, memberDoubts, requireCurrentMembers } from "../../gateway/current-members.ts";
+import {
+  type MemberSource,
+  memberDoubts,
+  requireCurrentMembers,
+  withCurrentMembers,
+} from "../../gateway/current-members.ts";
+import { json, type RawCall, type ServedRoute } from "../../gateway/http/route.ts";
 
 /** Its client is closed, as while the gateway stops. */
 const closed = {
@@ -12,4 +18,15 @@ const closed = {
 test("a request that its caller has given up leaves no unhandled rejection when the client closes", async (t) => {
   t.is(await requireCurrentMembers(closed, AbortSignal.abort()), memberDoubts.unanswered);
   await nextTurn();
+});
+
+test("a read warns without the validators if a parameter has a name, however JSON spells it", async (t) => {
+  const rows = { path: "/v1/tables/:table", handle: async () => json({}) } as unknown as ServedRoute;
+  const warns = async (key: string): Promise<boolean> => {
+    const call = { search: new URLSearchParams({ key }), signal: new AbortController().signal } as RawCall;
+    const { headers } = await withCurrentMembers(rows, closed).handle(call);
+    return headers?.["Juno-Warnings"] !== undefined;
+  };
+  for (const key of ["@north", '["@north"]', '["\\u0040north"]', '["@\\u006eorth"]']) t.true(await warns(key), key);
+  for (const key of ["north", '["info@north.example"]']) t.false(await warns(key), key);
 });
