@@ -16,12 +16,13 @@ import {
 import { type Books, booksOf } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
-import type { ListedMember } from "../../sdk/named-members.ts";
+import { type ListedMember, namedMembersOf } from "../../sdk/named-members.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
 import type { Book } from "../../sdk/types.ts";
 import { principalOfJson } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
+import { askConfiguration } from "../contract/ask-members.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { OldGateway, Stop } from "../stop.ts";
@@ -92,18 +93,39 @@ function patient(gateway: Gateway, seconds: number): Gateway {
  */
 export async function untilGatewayIsCurrent(session: Session): Promise<Session> {
   const { books, gateway, flags } = session;
-  const isForSigners = "out" in flags && flags.out !== undefined;
   for (const until = performance.now() + flags.timeout * 1000; ; await sleep(retryMs)) {
     // First, since the gateway asks the validators for these, and so learns how far the log goes.
     const members = await membersAt(gateway);
     const doubtOfMembers = gateway.doubt?.();
     await books.list({ name: "", atLeast: await commitIndexAt(gateway) });
     const doubt = gateway.doubt?.() ?? doubtOfMembers;
-    const gatewayClient = members.find(({ role, id }) => role === "client" && id === session.gatewayClient?.id);
     // A file for signers can be written while the cluster is down. The warning has been shown.
-    if (doubt === undefined || isForSigners) return { ...session, members, gatewayClient };
+    if (doubt === undefined || isForSigners(flags)) return withMembers(session, members);
     if (flags.timeout > 0 && performance.now() > until) throw new CutOff(doubt);
   }
+}
+
+/**
+ * The session with the present members, for a command that needs nothing else from the gateway. A verb that signs asks the validators
+ * itself, so it works next to a gateway that is cut off.
+ */
+export async function withPresentMembers(session: Session): Promise<Session> {
+  const { context, flags } = session;
+  if (flags.viaGateway) return untilGatewayIsCurrent(session);
+  // The gateway has just confirmed its members, or the warning has been shown.
+  if (isForSigners(flags)) return session;
+  const asked = await askConfiguration(context, flags, false);
+  if (!asked.ok) throw new Stop(asked.reason, asked.code);
+  return asked.value === undefined ? session : withMembers(session, namedMembersOf(asked.value));
+}
+
+function withMembers(session: Session, members: readonly ListedMember[]): Session {
+  const gatewayClient = members.find(({ role, id }) => role === "client" && id === session.gatewayClient?.id);
+  return { ...session, members, gatewayClient };
+}
+
+function isForSigners(flags: SenderFlags): boolean {
+  return "out" in flags && flags.out !== undefined;
 }
 
 /** The key that signs. Undefined without the client's files, as on a machine that only has a gateway's address. */

@@ -33,6 +33,7 @@ import {
   type SenderFlags,
   type Session,
   untilGatewayIsCurrent,
+  withPresentMembers,
   withSession,
 } from "./session.ts";
 import { openSimilarFinder, whySimilar } from "./similar.ts";
@@ -74,7 +75,7 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
         exitCodes.failed,
       );
     if (old !== undefined) return say(session, `The book "${name}" is already open, ${terms}.`);
-    const current = await untilGatewayIsCurrent(session);
+    const current = await withPresentMembers(session);
     if (sender.client !== undefined) await publishModule(sender.client, flags);
     if (named.length > 0)
       this.process.stderr.write(
@@ -134,7 +135,8 @@ async function publishModule(client: JunoClient, flags: SenderFlags): Promise<vo
 
 export function setAccount(this: Context, flags: AccountFlags, bookName: string, given: string): Promise<void> {
   return withSession(this, flags, async (opened) => {
-    const session = await untilGatewayIsCurrent(opened);
+    const readsAccount = flags.owner === undefined || flags.floor === undefined;
+    const session = await (readsAccount ? untilGatewayIsCurrent(opened) : withPresentMembers(opened));
     const book = await findBook(session, bookName);
     const name = given.normalize("NFC");
     const { balances } = await session.books.balances(book.name, { keeper: book.keeper });

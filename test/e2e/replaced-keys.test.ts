@@ -72,8 +72,8 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
     ask("/v1/query", { module: "echo", expression: '"@client4"' }),
     ask(`/v1/tables/echo.seen?key=${encodeURIComponent('["@client4"]')}`),
     ask("/v1/members"),
-    books("open", "other", "--currency", "USD", "--keeper", "client0,client4", "--timeout", "1"),
-    books("account", "trade", "Cash", "--owner", "client4", "--floor", "0", "--timeout", "1"),
+    books("open", "other", "--currency", "USD", "--keeper", "client0,client4", "--via-gateway", "--timeout", "1"),
+    books("account", "trade", "Cash", "--owner", "client4", "--floor", "0", "--via-gateway", "--timeout", "1"),
   ]);
   t.like(refusedCall, { status: 503, code: "no-quorum", effect: "never" });
   t.is(warnedQuery.status, 200);
@@ -87,6 +87,26 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
   speak();
   await eventually("the new key", async () => (await ask("/v1/query", query)).value === key || undefined);
   t.like(await signing.send(call), { value: key });
+});
+
+test.serial("verbs of books that sign themselves use the new key next to a gateway that is cut off", async (t) => {
+  const { dir, proxy, startGateway } = await startShop(t);
+  const { url, ask } = await startGateway();
+  const books = (...words: string[]) => runJunoHere(["books", ...words, "--gateway", url, "--dir", dir]);
+  t.like(await books("open", "trade", "--currency", "USD"), { code: 0 });
+
+  proxy.cut("close");
+  const key = await replaceKey(dir);
+  await sleep(promisedMs);
+  const verbs = await Promise.all([
+    books("open", "own", "--currency", "USD", "--timeout", "9"),
+    books("open", "shared", "--currency", "USD", "--keeper", "client0,client4", "--timeout", "9"),
+    books("account", "trade", "Cash", "--owner", "client0,client4", "--floor", "0", "--timeout", "9"),
+  ]);
+  for (const verb of verbs) t.is(verb.code, 0, verb.stderr);
+  proxy.cut(undefined);
+  for (const path of ["/v1/books?name=shared", "/v1/books/trade/balances"])
+    await eventually(`the new key in ${path}`, async () => JSON.stringify(await ask(path)).includes(key) || undefined);
 });
 
 test.serial("a cosigner's name stands for the key that replaced the one in the caller's files", async (t) => {
