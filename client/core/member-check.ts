@@ -13,7 +13,7 @@ import { decodeMembersIndex, membersQuestion } from "../../wire/members-question
 import { faultyMax } from "../../wire/quorum.ts";
 import type { NodeId } from "../../wire/types.ts";
 import type { Effect } from "./protocol.ts";
-import { addQuery, createQuery, type Query } from "./queries.ts";
+import { addQueryFirst, createQuery, type Query } from "./queries.ts";
 import type { State } from "./state.ts";
 
 /** The manual promises a second. The rest allows for clocks that run at different rates. */
@@ -103,7 +103,7 @@ function ask({ memberCheck: check, queries }: State, now: number): void {
   const query = createQuery(membersQuestion, 0, false, true);
   const sentAtWall = queries.numbering.clockMicros() / 1000;
   check.open = { number: lastNumberOf(check) + 1, query, sentAt: now, sentAtWall, index: undefined };
-  addQuery(queries, query);
+  addQueryFirst(queries, query);
 }
 
 /**

@@ -126,6 +126,14 @@ export function addQuery(queries: Queries, query: Query): void {
   queries.waiting.add(query);
 }
 
+/** For a query that commands wait for: it gets the next free place in the window. */
+export function addQueryFirst(queries: Queries, query: Query): void {
+  const others = [...queries.waiting];
+  queries.waiting.clear();
+  addQuery(queries, query);
+  for (const other of others) queries.waiting.add(other);
+}
+
 export function raiseSeenIndex(queries: Queries, index: number): void {
   if (index > queries.seenIndex) queries.seenIndex = index;
 }

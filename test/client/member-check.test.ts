@@ -4,7 +4,7 @@ import { limitsDefault } from "../../client/client.ts";
 import { createIdentity } from "../../client/core/identity.ts";
 import { leaseMs, renewMs } from "../../client/core/member-check.ts";
 import type { Event } from "../../client/core/protocol.ts";
-import { forgetQuery } from "../../client/core/queries.ts";
+import { addQuery, createQuery, forgetQuery } from "../../client/core/queries.ts";
 import { createState } from "../../client/core/state.ts";
 import { step } from "../../client/core/step.ts";
 import { encodeMembersIndex } from "../../wire/members-question.ts";
@@ -42,7 +42,7 @@ function connectedClient() {
     return handle({ kind: "tick" }, now);
   };
   const call = (now: number): number => handle({ kind: "members", wait: {} }, now);
-  return { call, answer, clock, isAsking: () => state.memberCheck.open !== undefined };
+  return { call, answer, clock, state, isAsking: () => state.memberCheck.open !== undefined };
 }
 
 test("an answer serves calls for the lease, which counts from the question", (t) => {
@@ -87,4 +87,14 @@ test("calls wait for the proof of a change that the answer names", (t) => {
   call(0);
   t.is(answer(1, 7), 0);
   t.is(call(2), 0);
+});
+
+test("the question goes ahead of the caller's waiting queries, which keep their order", (t) => {
+  const { call, state } = connectedClient();
+  const { queries, memberCheck } = state;
+  if (queries === undefined) throw new Error("the client has no key");
+  const backlog = [1, 2, 3].map((byte) => createQuery(Uint8Array.of(byte)));
+  for (const query of backlog) addQuery(queries, query);
+  call(0);
+  t.deepEqual([...queries.waiting], [memberCheck.open?.query, ...backlog]);
 });
