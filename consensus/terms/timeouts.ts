@@ -39,9 +39,9 @@ export function repeatTimeout(state: State): Effect[] {
   return isDue && isSeeking(state) && !seesProgress(state) ? giveUpTerm(state) : [];
 }
 
-export function onDisconnected({ role, tick, contacts }: State, node: NodeId): Effect[] {
+export function onDisconnected({ role, tick, contacts, validators, config }: State, node: NodeId): Effect[] {
   if (role.kind === "follower" && role.leader === node) role.closed = { tick, heardTick: tick };
-  contacts.set(node, { closedTick: tick });
+  if (node !== config.self && validators.includes(node)) contacts.set(node, { closedTick: tick });
   return [];
 }
 

@@ -67,8 +67,8 @@ const forgetting: readonly Mutant[] = [
     name: "ping-outlives-connection",
     breaks: "a ping still counts when its connection has closed",
     file: "consensus/terms/timeouts.ts",
-    find: "  contacts.set(node, { closedTick: tick });\n",
-    replace: "",
+    find: "node !== config.self && validators.includes(node)",
+    replace: "false",
     ...fixed,
   },
   {
