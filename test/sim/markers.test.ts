@@ -12,7 +12,7 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [1, 6, 7, 8, 9, 10, 12, 13, 15, 32, 36, 43, 52, 122];
+const changingSeeds = [1, 3, 6, 7, 8, 9, 10, 12, 13, 15, 32, 36, 43, 52, 122];
 
 /** Changes of which only removed nodes may learn. */
 const formerOnly = {
@@ -69,7 +69,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
-    ...[2, 15, 18, 95].map((seed) => ({ seed, options: formerOnly })),
+    ...[2, 15, 18, 95, 141].map((seed) => ({ seed, options: formerOnly })),
     ...[4, 9, 10, 14].map((seed) => ({ seed, options: manyElections })),
     { seed: 4, options: displacing },
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
