@@ -57,7 +57,7 @@ function compacted(svg: string): string {
     .replaceAll(/<path class="(?:fore|back)ground" aria-hidden="true" d="(?:M0,0h0v0h0Z)?"[^>]*\/>/g, "")
     .replaceAll(/<[a-z][^>]*>/g, (tag) =>
       tag
-        .replaceAll(/ (?:pointer-events="none"|class="[^"]*"|opacity="1"|stroke-width="1")/g, "")
+        .replaceAll(/ (?:pointer-events="none"|class="[^"]*"|stroke-width="1")/g, "")
         .replaceAll(/ (?:d|transform|x2|y2)="[^"]*"/g, (geometry) => geometry.replaceAll(/(\.\d\d)\d+/g, "$1")),
     );
 }
