@@ -200,12 +200,6 @@ test("a node and a gateway that cannot read their new keys name the owner, and t
   await rotateForRoot(client);
   await gateway.says(blame(client));
   t.regex(await (await fetch(`${url}/readyz?verbose`)).text(), blame(client));
-  // A command is accepted while the nodes have not yet closed the former key's connections.
-  const refusal = await eventually("a refusal", async () => {
-    const answer = await askAt(`${url}/v1/commands?wait=1`, { body: { command: "ObserveAccounts" } });
-    return answer.status === 503 ? answer : undefined;
-  });
-  t.regex(JSON.stringify(refusal), blame(client));
   await rotateForRoot("node0");
   await node.says(new RegExp(`does not vote without it: .*${blame("node0").source}`));
   const status = await runJunoHere(["status", "--dir", dir]);
@@ -213,6 +207,12 @@ test("a node and a gateway that cannot read their new keys name the owner, and t
   t.regex(status.stdout + status.stderr, blame("node0"));
   t.notRegex(status.stdout + status.stderr, /firewall/);
   await node.stop();
+  // While a connection seems to work, a command stays pending. Without any, the refusal must name the key and not the validators.
+  const refusal = await eventually("a refusal", async () => {
+    const answer = await askAt(`${url}/v1/commands?wait=1`, { body: { command: "ObserveAccounts" } });
+    return answer.status === 503 ? answer : undefined;
+  });
+  t.regex(JSON.stringify(refusal), blame(client));
   const again = serve(nodeUser, "start", "node0");
   t.deepEqual(await again.ended, [2, null]);
   await again.says(blame("node0"));
