@@ -51,13 +51,14 @@ export async function renderSvg(spec: Picture["spec"]): Promise<string> {
   }
 }
 
-/** The package ships the published pictures. Vega writes invisible shapes for each group, unused classes, default values, and coordinates with 15 decimals. */
+/** The package ships the published pictures. Vega writes invisible shapes for each group, unused classes and roles, default values, and coordinates with 15 decimals. */
 function compacted(svg: string): string {
   return svg
     .replaceAll(/<path class="(?:fore|back)ground" aria-hidden="true" d="(?:M0,0h0v0h0Z)?"[^>]*\/>/g, "")
     .replaceAll(/<[a-z][^>]*>/g, (tag) =>
       tag
         .replaceAll(/ (?:pointer-events="none"|class="[^"]*"|stroke-width="1")/g, "")
+        .replace(/ role="graphics-object" aria-roledescription="[a-z]+ mark container"/, "")
         .replaceAll(/ (?:d|transform|x2|y2)="[^"]*"/g, (geometry) => geometry.replaceAll(/(\.\d\d)\d+/g, "$1")),
     );
 }
