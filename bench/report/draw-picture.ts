@@ -58,7 +58,7 @@ function compacted(svg: string): string {
     .replaceAll(/<[a-z][^>]*>/g, (tag) =>
       tag
         .replaceAll(/ (?:pointer-events="none"|class="[^"]*"|stroke-width="1")/g, "")
-        .replace(/ role="graphics-object" aria-roledescription="[a-z]+ mark container"/, "")
+        .replace(/ role="graphics-object" aria-roledescription="(?:group|rule|text) mark container"/, "")
         .replaceAll(/ (?:d|transform|x2|y2)="[^"]*"/g, (geometry) => geometry.replaceAll(/(\.\d\d)\d+/g, "$1")),
     );
 }
