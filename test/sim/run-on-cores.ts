@@ -16,6 +16,8 @@ export type Batch = {
   /** Ends the batch early: no new seed starts. */
   readonly signal: AbortSignal;
   readonly onProgress: (summary: Summary) => void;
+  /** Called as soon as a seed fails, for each failure that the summary keeps. */
+  readonly onFailure?: (result: SeedResult) => void;
 };
 
 export type Summary = {
@@ -63,6 +65,7 @@ export async function runOnCores(batch: Batch): Promise<Summary> {
     const worker = new Worker(new URL("./seed-worker.ts", import.meta.url), { workerData, name: `schedules ${i}` });
     worker.on("message", (result: SeedResult) => {
       add(summary, result);
+      if (summary.failures.at(-1) === result) batch.onFailure?.(result);
       batch.onProgress(summary);
     });
     return new Promise<void>((resolve, reject) => {

@@ -1,8 +1,10 @@
 /** The tools around a run: disabled clocks, shrinker, saved files, threads, command line. */
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import test from "ava";
 import type { Durable } from "../../wire/durable.ts";
@@ -119,6 +121,24 @@ test("threads run each seed once", async (t) => {
   const budgetMs = Number.POSITIVE_INFINITY;
   const summary = await runOnCores({ first: 20, schedules: 9, options, cores: 2, budgetMs, signal, onProgress });
   t.like(summary, { passed: 9, failed: 0, twice: 1, real: 0 });
+});
+
+test("a failure and the command that replays it are printed while the search goes on", async (t) => {
+  const breakEachRun = `
+    import { nobody } from "${new URL("./adversary.ts", import.meta.url)}";
+    import { broken } from "${new URL("./world.ts", import.meta.url)}";
+    nobody.start = () => ({ healed: () => broken("Canary", "on purpose") });`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(breakEachRun)}`;
+  const words = ["--minutes", "60", "--seed", "2", "--nodes", "1", "--adversary", "nobody", "--cores", "1"];
+  const child = spawn(process.execPath, [preload, program, ...words], { timeout: 120_000 });
+  const exited = once(child, "exit");
+  t.teardown(async () => {
+    child.kill("SIGKILL");
+    await exited;
+  });
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  t.is((await lines.next()).value, "seed 2: invariant Canary is broken: on purpose");
+  t.is((await lines.next()).value, "  see it: npm run sim -- --seed 2 --nodes 1 --adversary nobody --trace");
 });
 
 test("unknown options and wrong numbers are refused with one line", (t) => {

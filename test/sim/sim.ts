@@ -8,6 +8,7 @@ import { markers } from "./markers.ts";
 import { calm, type Options } from "./options.ts";
 import { runMarkers } from "./run-markers.ts";
 import { runOnCores, type Summary } from "./run-on-cores.ts";
+import type { SeedResult } from "./run-seed.ts";
 import { readRun, replay, savedRunOf, saveRun } from "./saved-run.ts";
 import { colourTrace, traceHead } from "./show-trace.ts";
 import { kindOf, shrink } from "./shrink.ts";
@@ -104,6 +105,10 @@ async function runMany(): Promise<void> {
     cores,
     budgetMs: minutes * 60_000,
     signal: interrupt.signal,
+    onFailure: (result) => {
+      progress.finish();
+      printFailure(result);
+    },
     onProgress: ({ passed, failed }) => {
       const share = (performance.now() - startedAt) / (minutes * 60_000);
       const done = passed + failed;
@@ -114,20 +119,23 @@ async function runMany(): Promise<void> {
     },
   });
   progress.finish();
-  tell(summary, (performance.now() - startedAt) / 1000);
+  printTotals(summary, (performance.now() - startedAt) / 1000);
   if (!interrupt.signal.aborted && !values["no-shrink"]) saveFailures(summary);
   process.stdout.write(`${summary.passed} passed, ${summary.failed} failed\n`);
   if (interrupt.signal.aborted) process.exitCode = 130;
   else process.exitCode = summary.failed > 0 ? 1 : 0;
 }
 
-function tell(summary: Summary, seconds: number): void {
-  for (const { seed, failure, real } of summary.failures) {
-    process.stdout.write(`seed ${seed}: ${firstLine(failure)}${real ? " (on real signatures)" : ""}\n`);
-    const nodes = values.nodes === undefined ? "" : ` --nodes ${values.nodes}`;
-    const adversary = values.adversary === undefined ? "" : ` --adversary ${values.adversary}`;
-    process.stdout.write(`  see it: npm run sim -- --seed ${seed}${nodes}${adversary} --trace\n`);
-  }
+function printFailure({ seed, failure, real }: SeedResult): void {
+  const nodes = values.nodes === undefined ? "" : ` --nodes ${values.nodes}`;
+  const adversary = values.adversary === undefined ? "" : ` --adversary ${values.adversary}`;
+  process.stdout.write(
+    `seed ${seed}: ${firstLine(failure)}${real ? " (on real signatures)" : ""}\n` +
+      `  see it: npm run sim -- --seed ${seed}${nodes}${adversary} --trace\n`,
+  );
+}
+
+function printTotals(summary: Summary, seconds: number): void {
   if (values.markers) {
     for (const marker of [...markers, ...runMarkers]) {
       process.stdout.write(`${String(summary.markers.get(marker) ?? 0).padStart(9)}  ${marker}\n`);
