@@ -81,7 +81,8 @@ function judge(state: State, suspicion: Suspicion, wholeLag: number): Effect[] {
   shortenLags(suspicion, Math.max(since, overdueBefore));
   const waitedTimeouts = suspicion.lags.reduce((ticks, late) => ticks + late.lag, state.tick - since) / timeout;
   // A leader may serve one follower well, so that the others lack its request. Of f+1 that ask, one is honest.
-  const othersWait = state.faulty > 0 && othersAsk(state);
+  // Their requests only make a node join. If they also made it repeat its own, they would keep each other alive in an idle cluster.
+  const othersWait = state.faulty > 0 && state.askedTick === undefined && othersAsk(state);
   const passed = 1 + Math.min(lag, timeout * countedLagMax(waitedTimeouts, othersWait));
   suspicion.recentEntries *= 1 - passed / timeout;
   if (since >= lateBefore && waitedTimeouts < longWaitPart && !othersWait) {

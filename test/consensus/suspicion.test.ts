@@ -121,6 +121,17 @@ test("a follower that is served well joins f+1 others only if they keep asking",
   t.is(whileOthersAsk([2, 3], 100), 250);
 });
 
+test("a follower that has joined the others does not repeat its request for their sake", (t) => {
+  const state = follower();
+  let requests = 0;
+  for (let tick = 0; tick < 1000; tick++) {
+    if (tick % 100 === 0) ask(state, [2, 3]);
+    step(state, append(state, 1, 1, []));
+    if (asks(ticks(state, 1))) requests++;
+  }
+  t.is(requests, 1);
+});
+
 test("the time in which the leader's commands stop this node's clock counts", (t) => {
   const state = follower();
   step(state, append(state, 1, 1, [1]));
