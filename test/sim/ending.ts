@@ -7,7 +7,6 @@
 import { standingOf } from "../../consensus/request-window.ts";
 import { type State as Core, nothingMore } from "../../consensus/state.ts";
 import { lastIndex } from "../../consensus/tail.ts";
-import { isSeeking } from "../../consensus/terms/pings.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
@@ -73,8 +72,6 @@ type State = Around & {
   mayPrune: boolean;
   /** When a validator that does not stay away last signed a ping or a TO. */
   soughtMs: number;
-  /** When a seeking ping last arrived that the network had held back: its sender is away, has left that term, or has stopped seeking. */
-  delayedPingMs: number;
 };
 
 export function createEnding(around: Around): Ending {
@@ -85,20 +82,11 @@ export function createEnding(around: Around): Ending {
     reached: false,
     mayPrune: true,
     soughtMs: 0,
-    delayedPingMs: 0,
   };
   const watch: Invariant = {
     name: "CalmIsSilent",
     onSign: (_, node, { $case }) => {
       if (($case === "ping" || $case === "timeout") && present(run).includes(node)) run.soughtMs = run.schedule.now();
-    },
-    onStep: (_, __, ___, mail) => {
-      if (mail.kind !== "ping" || !mail.value.seeking) return;
-      const { node, term } = mail.value;
-      const sender = run.honest.find(({ id }) => id === node)?.actors?.consensus.core;
-      const isExiled = !run.core.some(({ id }) => id === node);
-      if (isExiled || sender === undefined || term < sender.term || !isSeeking(sender))
-        run.delayedPingMs = run.schedule.now();
     },
   };
   return { heal: () => heal(run), isReached: () => run.reached, mayPrune: () => run.mayPrune, watch };
@@ -248,9 +236,10 @@ function waitFor(run: State, isTrue: () => boolean, msMax: number, what: string,
   look();
 }
 
-/** Without faults and work, no node may start an election once old timeouts are forgotten. */
+/** Without faults and work, no node may start an election once delayed frames have arrived and old timeouts are forgotten. */
 function restCalm(run: State): void {
-  run.schedule.after(settleMs, () => {
+  const delayedMs = Math.max(0, run.network.delayedUntilMs() - run.schedule.now());
+  run.schedule.after(delayedMs + settleMs, () => {
     const before = calmTerm(run);
     run.schedule.after(calmMs, () => {
       const after = Math.max(...present(run).map(termOf));
@@ -272,12 +261,8 @@ function awaitSilence(run: State, then: () => void): void {
   const isSilent = (): boolean => run.schedule.now() - run.soughtMs > timeoutMs;
   // A snapshot has replaced entries that this node had acknowledged. It acknowledges nothing more in this term, so it asks for the next.
   const isStuck = ({ actors }: SimNode): boolean => actors?.consensus.core.acknowledged === nothingMore;
-  const fromMs = run.schedule.now();
-  // A ping from the time of the faults is answered like a fresh one, so the wait begins again.
-  const wasDisturbed = (): boolean => run.schedule.now() > fromMs + 2 * timeoutMs && run.delayedPingMs > fromMs;
-  const next = (): void => (isSilent() ? then() : awaitSilence(run, then));
   if (present(run).some(isStuck)) then();
-  else waitFor(run, () => isSilent() || wasDisturbed(), 2 * timeoutMs, "end of pings and TOs in calm weather", next);
+  else waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
 }
 
 /** The term that all nodes are in, under one leader, with timers as short as they begin and clocks that fit together. */

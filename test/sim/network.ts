@@ -21,6 +21,8 @@ export type Network = {
   readonly keepBroken: (links: readonly Link[]) => void;
   /** False if a cut or exile stops all frames from one slot to another. */
   readonly reaches: (from: number, to: number) => boolean;
+  /** When the last frame arrives that was sent before `heal`. Until then, a link may still be stalled behind it. */
+  readonly delayedUntilMs: () => number;
   readonly tally: NetworkTally;
 };
 
@@ -71,6 +73,7 @@ type State = Surroundings & {
   readonly busyUntil: Float64Array;
   readonly past: { readonly from: number; readonly to: number; readonly frame: Uint8Array }[];
   sent: number;
+  delayedUntilMs: number;
   exiled: ReadonlySet<number> | undefined;
   /** The links that stay broken after the other faults. */
   broken: ReadonlySet<number>;
@@ -89,6 +92,7 @@ export function createNetwork(around: Surroundings): Network {
     busyUntil: new Float64Array(links),
     past: [],
     sent: 0,
+    delayedUntilMs: 0,
     exiled: undefined,
     broken: new Set(),
     tally: emptyTally(),
@@ -112,6 +116,7 @@ export function createNetwork(around: Surroundings): Network {
       const link = from * net.slots + to;
       return (net.losing[link] ?? 0) === 0 && (net.holding[link] ?? 0) === 0;
     },
+    delayedUntilMs: () => net.delayedUntilMs,
     tally: net.tally,
   };
 }
@@ -210,6 +215,7 @@ function inOrder(net: State, from: number, to: number, frame: Uint8Array, time: 
 }
 
 function plan(net: State, from: number, to: number, frame: Uint8Array, time: number): void {
+  if (net.exiled === undefined) net.delayedUntilMs = Math.max(net.delayedUntilMs, time);
   net.schedule.at(time, () => {
     if (net.exiled?.has(to)) return;
     net.tally.delivered++;
