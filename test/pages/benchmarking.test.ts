@@ -1,4 +1,4 @@
-/** The commands of docs/benchmarking.md, with the smallest loads. */
+/** The commands of docs/benchmarking.md, and those of the README to which it refers, with the smallest loads. */
 import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -15,7 +15,7 @@ const small = "--quick --commands 64 --runs 1";
 const audited = `${small} --keys 2 --accounts 10 --audit`;
 const section = (heading: string) => blocksOf("docs/benchmarking.md", "console", heading);
 const [batchLimit = "", clusterSize = ""] = section("Settings and sweeps");
-const [cores = ""] = section("Add cores");
+const cores = fromReadme("bench cores");
 const reader = newReader();
 
 test.before(() => {
@@ -26,6 +26,14 @@ test.before(() => {
 });
 
 test.after.always(() => dismiss(reader));
+
+/** The README's first command that starts with these words, as a `console` block. */
+function fromReadme(words: string): string {
+  const lines = blocksOf("README.md", "sh").join("").split("\n");
+  const command = lines.find((line) => line.startsWith(`./scripts/juno.sh ${words} `));
+  if (command === undefined) throw new Error(`the README has no command: ${words}`);
+  return command.replace("./scripts/juno.sh", "$ npx juno");
+}
 
 /** Runs a block with more flags, and returns the series of a metric. */
 async function seriesOf(t: ExecutionContext, block: string, flags: string, name: string, metric: string) {
@@ -40,12 +48,13 @@ async function seriesOf(t: ExecutionContext, block: string, flags: string, name:
 }
 
 test.serial("a launch in shared processes", async (t) => {
-  await follow(t, reader, [section("Launch many nodes").join("").replace("-n 32", "-n 4")]);
+  const launch = fromReadme("up").replace("-n 32", "-n 4");
+  await follow(t, reader, [`${launch} --detach\n$ npx juno down --dir many`]);
   t.true(existsSync(join(reader.folder, "many/node3/data")));
 });
 
 test.serial("throughput by cluster size", async (t) => {
-  const block = section("Grow the cluster").join("").replace("4,8,16,32,64", "4").replace(" --seconds 5 --runs 1", "");
+  const block = fromReadme("bench throughput").replace("4,8,16,32,64", "4").replace(" --seconds 5 --runs 1", "");
   t.is((await seriesOf(t, block, small, "grown", "throughput")).length, 2);
 });
 
@@ -64,7 +73,7 @@ test.serial("SmallBank by cluster size", async (t) => {
 });
 
 test.serial("floods by the commands in flight", async (t) => {
-  const block = section("Flood it").join("").replace("1,8,64,512,4096", "1,8");
+  const block = fromReadme("bench flood").replace("1,8,64,512,4096", "1,8");
   t.deepEqual(await seriesOf(t, block, `${small} -n 1`, "floods", "throughput"), ["open=1", "open=8"]);
 });
 
