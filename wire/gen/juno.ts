@@ -171,7 +171,7 @@ export interface CommitVote {
   readonly hash: Uint8Array;
 }
 
-/** TO: I saw no progress and am ready for this term. */
+/** TO: I am ready for this term. For older validators and stores, it also stands in for a ping. */
 export interface Timeout {
   readonly term: number;
   readonly node: number;
