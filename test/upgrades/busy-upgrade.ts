@@ -24,6 +24,7 @@ import {
   writePostings,
 } from "./old-users.ts";
 import { testWith } from "./released.ts";
+import type { Release } from "./releases.ts";
 
 const page = "docs/operating/upgrading.md";
 const firstPostings = 100;
@@ -33,8 +34,8 @@ const headStartMs = 100;
 /** Nodes of an earlier version must keep working among nodes that vote as those of a large cluster do. */
 const newSettings = { JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
 
-/** Declares the test. `rules` are the newest that the release knows. */
-export function testUpgrade(version: string, commit: string, rules: number, layout: string): void {
+/** Declares the test. */
+export function testUpgrade({ version, commit, rules }: Release, layout: string): void {
   const title = `a busy cluster of ${version} in the layout ${layout} is upgraded node by node, and nothing is lost or done twice`;
   testWith(commit, title, (t) => upgrade(t, commit, rules, layout));
 }

@@ -6,9 +6,10 @@ import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
 import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 import { testWith, unpackReleased } from "./released.ts";
+import type { Release } from "./releases.ts";
 
 /** Declares the test. The cluster runs `rules`, which the release must know. */
-export function testMixed(version: string, commit: string, rules: number): void {
+export function testMixed({ version, commit, rules }: Release): void {
   const title = `nodes and clients of ${version} and new ones commit, catch up and agree on the state, under leaders of both versions`;
   testWith(commit, title, (t) => runMixed(t, commit, rules));
 }
