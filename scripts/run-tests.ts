@@ -8,7 +8,7 @@ import { cases } from "../test/search-size.ts";
 import { condenseOutput } from "../test/together/condense-output.ts";
 import { cpuMs } from "../test/together/progress.ts";
 import { reportTimes } from "../test/together/report-times.ts";
-import { parseRunArguments, type RunArguments, usage } from "../test/together/run-arguments.ts";
+import { parseRunArguments, type RunArguments, repeatCommand, usage } from "../test/together/run-arguments.ts";
 import { type Deadlines, type WatchedRun, watchRun } from "../test/together/watch-run.ts";
 
 const progressMs = 15_000;
@@ -26,7 +26,8 @@ function barePath(folder: string): string {
   return [resolve("node_modules/.bin"), folder].join(delimiter);
 }
 
-async function runTier({ selection, files, flags }: RunArguments): Promise<boolean> {
+async function runTier(run: RunArguments): Promise<boolean> {
+  const { selection, files, flags } = run;
   // A process inherits the time of its shell's earlier children, such as the installation.
   const cpuBeforeMs = cpuMs();
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
@@ -47,7 +48,7 @@ async function runTier({ selection, files, flags }: RunArguments): Promise<boole
   const fileMs = Math.min(cases(isQuick ? 6 : slowMinutes), 24 * 60) * 60_000;
   const deadlines = { fileMs, runMs: 6 * fileMs, graceMs: 15_000 };
   const args = [`--timeout=${deadlines.runMs}`, ...files];
-  const { ok, flaws, times } = await (flags.list ? watchRun : watchCondensed)(args, options, deadlines);
+  const { ok, flaws, failedFiles, times } = await (flags.list ? watchRun : watchCondensed)(args, options, deadlines);
 
   console.log(`\n${reportTimes(times, flags.times ? "all" : isQuick ? "quick" : "longest").join("\n")}`);
   // Only Linux reports the time of child processes. Elsewhere, the files' own times are all that is known.
@@ -58,6 +59,7 @@ async function runTier({ selection, files, flags }: RunArguments): Promise<boole
   console.log(`The run took ${Math.round(process.uptime())} s, and ${Math.round(totalMs / 1000)} s of processor time.`);
   for (const flaw of flaws) console.log(`FAILED: ${flaw}`);
   if (JUNO_TESTS === "quick") console.log("These were the quick tests. To run the others: ./scripts/test.sh --slow");
+  if (failedFiles.length > 0) console.log(`To repeat what failed: ${repeatCommand(run, process.env, failedFiles)}`);
   return ok;
 }
 

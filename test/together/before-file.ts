@@ -2,7 +2,9 @@
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
+import { recordFailures } from "./failed-files.ts";
 import { enterFile } from "./progress.ts";
 
 enterFile(relative(".", fileURLToPath(test.meta.file)));
+recordFailures();
 process.once("exit", () => enterFile(""));

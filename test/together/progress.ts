@@ -6,8 +6,12 @@ export type Progress = { readonly pid: number; readonly file: string; readonly a
 
 /** A test may replace it later. */
 const { now } = Date;
-const journal = process.env.TEST_JOURNAL;
-let current: string | undefined;
+export const journal: string | undefined = process.env.TEST_JOURNAL;
+let current = "";
+
+export function currentFile(): string {
+  return current;
+}
 
 export function enterFile(file: string): void {
   if (journal === undefined || file === current) return;

@@ -1,5 +1,6 @@
 /** The command line of scripts/run-tests.ts. */
 import { parseArgs } from "node:util";
+import { shellWord } from "../../config/juno-command.ts";
 import { engineFolders, type Selection, selectFiles } from "./selection.ts";
 import { areas } from "./slow-files.ts";
 
@@ -65,6 +66,30 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   if (values.part !== undefined && selectFiles(selection).length === 0)
     throw new Error(`--part ${values.part} has no file: use fewer parts`);
   return { selection, files, flags: values };
+}
+
+/** The variables that change what tests do. */
+const testVariables = [
+  "JUNO_SEED",
+  "JUNO_SEARCH",
+  "JUNO_THREADS_LAYOUT",
+  "JUNO_VECTORS",
+  "TEST_ALL_RELEASES",
+  "TEST_UNBUNDLED",
+];
+
+/** The command that runs only `files`, under the same conditions as a run with these arguments and this environment. */
+export function repeatCommand(
+  { selection, flags }: RunArguments,
+  env: NodeJS.ProcessEnv,
+  files: readonly string[],
+): string {
+  const variables = testVariables
+    .filter((name) => env[name] !== undefined)
+    .map((name) => `${name}=${shellWord(env[name] ?? "")}`);
+  const conditions = (["bare", "other-machine"] as const).filter((name) => flags[name]);
+  const names = selection.tier === "quick" ? conditions : [selection.tier, ...conditions];
+  return [...variables, "./scripts/test.sh", ...names.map((name) => `--${name}`), ...files.map(shellWord)].join(" ");
 }
 
 function parsePart(text: string): { number: number; count: number } {

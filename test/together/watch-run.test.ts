@@ -26,14 +26,37 @@ for (const [what, source] of [
   ["loops under a long timeout", 'test("a", (t) => { t.timeout(900_000); for (;;); });'],
 ] as const) {
   test(`a file that ${what} fails, and is named`, async (t) => {
-    t.like(await run(t, source, 1000), { ok: false, flaws: ["a.test.js did not end within 1 s"] });
+    t.like(await run(t, source, 1000), {
+      ok: false,
+      flaws: ["a.test.js did not end within 1 s"],
+      failedFiles: ["a.test.js"],
+    });
   });
 }
 
+for (const [what, source] of [
+  ["fails a test", 'test("a", (t) => t.fail());'],
+  ["fails a hook", 'test.after.always((t) => t.fail()); test("a", (t) => t.pass());'],
+  ["throws while it loads", 'throw new Error("no");'],
+  ["leaves a rejection unhandled", 'test("a", (t) => { Promise.reject(new Error("no")); t.pass(); });'],
+  ["exits", 'test("a", () => process.exit(0));'],
+  ["crashes", 'test("a", () => process.kill(process.pid, "SIGKILL"));'],
+] as const) {
+  test.serial(`a file that ${what} is among the failed ones`, async (t) => {
+    t.like(await run(t, source, 60_000), { ok: false, failedFiles: ["a.test.js"] });
+  });
+}
+
+test("a failure in a group is that of the file which its title names", async (t) => {
+  const source = 'test("test/b.test.ts › a", (t) => t.fail()); test("test/c.test.ts › a", (t) => t.pass());';
+  t.deepEqual((await run(t, source, 60_000)).failedFiles, ["test/b.test.ts"]);
+});
+
 test("a run has the verdict of its tests, and the time of each file", async (t) => {
   const waits = 'test("a", async (t) => t.falsy(await new Promise((done) => setTimeout(done, 300))));';
-  const { ok, times } = await run(t, waits, 60_000);
+  const { ok, failedFiles, times } = await run(t, waits, 60_000);
   t.true(ok);
+  t.deepEqual(failedFiles, []);
   t.deepEqual(
     times.map(({ file, wallMs }) => [file, wallMs >= 300]),
     [["a.test.js", true]],
@@ -52,7 +75,7 @@ test("a run has the verdict of its tests, and the time of each file", async (t) 
       t.falsy(writeFileSync("pid", String(child.pid)));
     });`;
     const { cwd, ...result } = await run(t, source, 60_000);
-    t.like(result, { ok: false, flaws: ["a.test.js left a process behind: sleep 200"] });
+    t.like(result, { ok: false, flaws: ["a.test.js left a process behind: sleep 200"], failedFiles: ["a.test.js"] });
     const pid = readFileSync(join(cwd, "pid"), "utf8");
     await eventually("its end", async () => !existsSync(`/proc/${pid}/exe`) || undefined);
   },

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { readFailures } from "./failed-files.ts";
 import { type Progress, readProgress } from "./progress.ts";
 
 const ava = fileURLToPath(new URL("../../node_modules/.bin/ava", import.meta.url));
@@ -20,6 +21,7 @@ export type FileTime = { readonly file: string; wallMs: number; cpuMs: number };
 export type WatchedRun = {
   readonly ok: boolean;
   readonly flaws: readonly string[];
+  readonly failedFiles: readonly string[];
   readonly times: readonly FileTime[];
 };
 
@@ -39,9 +41,9 @@ export async function watchRun(
   const flaws: string[] = [];
   const ended = new Set<number>();
   const endFiles = (begunBeforeMs: number, why: string): void => {
-    for (const { pid, file, atMs } of new Map(readProgress(journal).map((one) => [one.pid, one])).values()) {
+    for (const { pid, file, atMs } of unfinished(journal)) {
       // A process that has crashed wrote no last line, and its id may be given out again.
-      if (file === "" || ended.has(pid)) continue;
+      if (ended.has(pid)) continue;
       if (!signal(pid, 0)) ended.add(pid);
       else if (atMs <= begunBeforeMs) {
         flaws.push(`${file} ${why}`);
@@ -64,10 +66,20 @@ export async function watchRun(
   clearInterval(watch);
   clearTimeout(deadline);
   for (const until = Date.now() + graceMs; Date.now() < until && processesOf(journal).length > 0; ) await sleep(200);
-  for (const { pid, file, command } of processesOf(journal))
-    if (signal(pid, "SIGKILL")) flaws.push(`${file} left a process behind: ${command}`);
+  const leftBehind = processesOf(journal).filter(({ pid }) => signal(pid, "SIGKILL"));
+  for (const { file, command } of leftBehind) flaws.push(`${file} left a process behind: ${command}`);
   process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
-  return { ok: code === 0 && flaws.length === 0, flaws, times: timesOf(readProgress(journal)) };
+  const abnormal = [...unfinished(journal), ...leftBehind].map(({ file }) => file);
+  const failedFiles = [...new Set([...readFailures(journal), ...abnormal])]
+    .filter((file) => file.includes(".test."))
+    .sort();
+  return { ok: code === 0 && flaws.length === 0, flaws, failedFiles, times: timesOf(readProgress(journal)) };
+}
+
+/** The last line of each process that still runs, has crashed or was killed. */
+function unfinished(journal: string): Progress[] {
+  const last = new Map(readProgress(journal).map((progress) => [progress.pid, progress]));
+  return [...last.values()].filter(({ file }) => file !== "");
 }
 
 /** False if the process has ended. */

@@ -1,0 +1,38 @@
+/** Which test files have failed. ava names only the failed tests, and takes a group (groups.ts) for one file. */
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { currentFile, journal } from "./progress.ts";
+
+/** The messages with which a test's process tells ava of a failure. */
+const failureTypes: readonly string[] = [
+  "test-failed",
+  "hook-failed",
+  "uncaught-exception",
+  "unhandled-rejection",
+  "internal-error",
+  "process-exit",
+];
+
+type Message = { readonly ava?: { readonly type: string; readonly title?: string } };
+
+const listNextTo = (path: string): string => `${path}.failed`;
+
+/** Runs in each of ava's processes. A hook cannot do this: it sees no failure outside a test, and none of another hook. */
+export function recordFailures(): void {
+  if (journal === undefined || process.send === undefined) return;
+  const list = listNextTo(journal);
+  // ava may send a message late, when a group has gone on to its next file.
+  const record = (title = ""): void =>
+    appendFileSync(list, `${/^(\S+\.test\.ts) › /.exec(title)?.[1] ?? currentFile()}\n`);
+  process.send = new Proxy(process.send, {
+    apply: (send, self, args: [Message]) => {
+      const { ava } = args[0];
+      if (ava !== undefined && failureTypes.includes(ava.type)) record(ava.title);
+      return Reflect.apply(send, self, args);
+    },
+  });
+  process.once("exit", (code) => code === 0 || record());
+}
+
+export function readFailures(path: string): string[] {
+  return existsSync(listNextTo(path)) ? readFileSync(listNextTo(path), "utf8").split("\n").filter(Boolean) : [];
+}
