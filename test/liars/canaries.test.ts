@@ -1,12 +1,13 @@
 /**
  * Checks that the rows can fail: each row fails if its liar does nothing, and one row of each family fails if a rule is broken on purpose.
  */
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
 import { idealCrypto } from "../sim/crypto.ts";
+import { assertReached } from "../sim/seed-search.ts";
 import type { Behaviour, Encounter } from "./behaviour.ts";
-import { perform } from "./perform.ts";
+import { type Casting, perform } from "./perform.ts";
 import { rows } from "./registry.ts";
 
 function behaviour(id: string): Behaviour {
@@ -15,20 +16,27 @@ function behaviour(id: string): Behaviour {
   return row;
 }
 
-/** Runs a row with a change until it fails; returns the failure. */
-function firstFailure(
-  id: string,
-  change: Parameters<typeof perform>[1]["change"],
-  more: Partial<Behaviour> = {},
-): string {
-  const row = { ...behaviour(id), ...more };
-  for (const nodes of row.nodes) {
-    for (let seed = 1; seed <= 8; seed++) {
+/** Runs a row with a change until it fails as expected. The saved seed is for the row's first size; a search tries all sizes. */
+function assertFails(
+  t: ExecutionContext,
+  row: Behaviour,
+  change: Casting["change"],
+  saved: number,
+  expected: RegExp,
+): void {
+  const event = `a failure like ${expected}`;
+  const scenarios = row.nodes.map((nodes, at) => {
+    const run = (seed: number): string[] => {
       const { failure } = perform(row, { nodes, seed, ...(change === undefined ? {} : { change }) }).report;
-      if (failure !== undefined) return failure.message;
-    }
-  }
-  return "nothing failed";
+      if (failure === undefined) return [];
+      if (expected.test(failure.message)) return [event];
+      // The row's own expectation may fail in a run in which the change breaks no invariant.
+      t.is(failure.invariant, "MustObserve", `seed ${seed}, ${nodes} nodes: ${failure.message}`);
+      return [];
+    };
+    return { name: `${nodes} nodes`, saved: at === 0 ? [saved] : [], seedMax: 30, run };
+  });
+  assertReached(t, [event], scenarios);
 }
 
 /** A verifier that accepts every signature. */
@@ -43,26 +51,33 @@ for (const row of rows) {
 }
 
 test("leaders: with one liar too many, B01q forks the cluster", (t) => {
-  t.regex(firstFailure("B01q", undefined, { liars: (faulty) => faulty + 1 }), /^invariant (?!MustObserve)|conflicting/);
+  const row = { ...behaviour("B01q"), liars: (faulty: number) => faulty + 1 };
+  assertFails(t, row, undefined, 1, /^invariant (?!MustObserve)|conflicting/);
 });
 
 test("voters: where signatures are not checked, B13 elects by refusals", (t) => {
-  t.regex(firstFailure("B13", { crypto: credulous }), /refusals have elected a leader|^invariant (?!MustObserve)/);
+  assertFails(
+    t,
+    behaviour("B13"),
+    { crypto: credulous },
+    1,
+    /refusals have elected a leader|^invariant (?!MustObserve)/,
+  );
 });
 
 test("forgers: where signatures are not checked, B17 commits what nobody replicated", (t) => {
-  const seen = firstFailure("B17", { crypto: credulous }, { observe: () => undefined });
-  t.regex(seen, /^invariant (?!MustObserve)/);
+  const row = { ...behaviour("B17"), observe: () => undefined };
+  assertFails(t, row, { crypto: credulous }, 1, /^invariant (?!MustObserve)/);
 });
 
 test("clients: where signatures are not checked, B27 has commands applied that no client signed", (t) => {
-  const seen = firstFailure("B27", { crypto: credulous }, { observe: () => undefined });
-  t.regex(seen, /^invariant (?!MustObserve).*/);
+  const row = { ...behaviour("B27"), observe: () => undefined };
+  assertFails(t, row, { crypto: credulous }, 1, /^invariant (?!MustObserve)/);
 });
 
 test("memory: where honest nodes forget their votes too, A12 breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, term: 0 as Term, vote: undefined, lock: undefined });
-  t.regex(firstFailure("A12", { remember }), /^invariant (?!MustObserve)/);
+  assertFails(t, behaviour("A12"), { remember }, 1, /^invariant (?!MustObserve)/);
 });
 
 test("entrances: without its cap B48, and without its deadlines B45, fails", async (t) => {

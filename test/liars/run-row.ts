@@ -2,6 +2,7 @@
 
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { isSlowTier } from "../search-size.ts";
+import { searchSeeds } from "../sim/seed-search.ts";
 import type { Behaviour, Row } from "./behaviour.ts";
 import { perform } from "./perform.ts";
 
@@ -11,6 +12,8 @@ export type Result = {
   readonly told: ReadonlyMap<string, number>;
   /** The missing observation, with the command that runs it again; undefined if the row passed. */
   readonly failure: string | undefined;
+  /** The seeds to save, if the row had to search. */
+  readonly advice: readonly string[];
 };
 
 /**
@@ -25,48 +28,62 @@ const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
 /** These rows take long and tell all their lies among four nodes, so the quick form runs only that size. */
 const longRows = ["B06", "B06d", "B06p", "B34", "A17", "A18", "A21", "A22", "A23"];
 
-/** These rows need two candidates in one term, which only the second seeds have. */
-const secondSeedRows = ["B09"];
+/** Seeds that replace the usual one of a row, by size of the cluster. B09 needs two candidates in one term, which few seeds have. */
+const savedSeeds: Readonly<Record<string, Readonly<Record<number, readonly number[]>>>> = {
+  B09: { 4: [4], 7: [3] },
+};
+
+/** The last seed that a test tries for each size, if a row's `somewhere` is still incomplete. */
+const seedMaxInTests = 30;
 
 function quickSeeds({ id }: Row, nodes: number): readonly number[] {
-  const at = secondSeedRows.includes(id) ? 1 : 0;
-  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []).slice(at, at + 1);
+  if (nodes > 4 && longRows.includes(id)) return [];
+  return savedSeeds[id]?.[nodes] ?? (seedsInTests.get(nodes) ?? []).slice(0, 1);
+}
+
+function slowSeeds(row: Row, nodes: number): readonly number[] {
+  return [...new Set([...(seedsInTests.get(nodes) ?? []), ...quickSeeds(row, nodes)])];
 }
 
 let engine: Promise<Engine> | undefined;
 
-export async function runRow(row: Row, seedsOf: (nodes: number) => readonly number[]): Promise<Result> {
+/** Runs the given seeds. If they miss an event of the row's `somewhere`, it searches on up to `seedMax`. */
+export async function runRow(row: Row, seedsOf: (nodes: number) => readonly number[], seedMax = 0): Promise<Result> {
   const told = new Map<string, number>();
-  if (row.how === "waits") return { schedules: 0, told, failure: undefined };
-  if (row.how !== "simulator") {
-    try {
-      return { schedules: await row.run({}), told, failure: undefined };
-    } catch (error) {
-      return { schedules: 0, told, failure: `${row.id}: ${error instanceof Error ? error.message : error}` };
-    }
-  }
-  engine ??= loadEngine("sodium");
-  const keys = await engine;
   let schedules = 0;
-  for (const nodes of row.nodes) {
-    for (const seed of seedsOf(nodes)) {
-      schedules++;
-      const { report, told: now } = perform(row, { nodes, seed, engine: keys });
-      for (const [what, count] of now) told.set(what, (told.get(what) ?? 0) + count);
-      if (report.failure !== undefined) {
-        const again = `npm run liars -- --row ${row.id} --nodes ${nodes} --seed ${seed} --trace`;
-        return { schedules, told, failure: `${row.id}: ${report.failure.message}\nreplay: ${again}` };
-      }
+  const result = (failure?: string, advice: readonly string[] = []): Result => ({ schedules, told, failure, advice });
+  if (row.how === "waits") return result();
+  try {
+    if (row.how !== "simulator") {
+      schedules = await row.run({});
+      return result();
     }
+    engine ??= loadEngine("sodium");
+    const keys = await engine;
+    const scenarios = row.nodes.map((nodes) => {
+      const saved = seedsOf(nodes);
+      const run = (seed: number): Iterable<string> => {
+        schedules++;
+        const { report, told: now } = perform(row, { nodes, seed, engine: keys });
+        for (const [what, count] of now) told.set(what, (told.get(what) ?? 0) + count);
+        if (report.failure === undefined) return now.keys();
+        // Under other seeds than the saved ones, a liar may find no occasion for its lie.
+        if (!saved.includes(seed) && report.failure.message.includes("the lie was not told")) return [];
+        const again = `npm run liars -- --row ${row.id} --nodes ${nodes} --seed ${seed} --trace`;
+        throw new Error(`${report.failure.message}\nreplay: ${again}`);
+      };
+      return { name: `${row.id} with ${nodes} nodes`, saved, seedMax: saved.length > 0 ? seedMax : 0, run };
+    });
+    const { missing, advice } = searchSeeds(row.somewhere ?? [], scenarios);
+    return result(missing.length === 0 ? undefined : `${row.id}: "${missing[0]}" was done in no run`, advice);
+  } catch (error) {
+    return result(`${row.id}: ${error instanceof Error ? error.message : error}`);
   }
-  const missing = row.somewhere?.find((what) => !told.has(what));
-  const failure = missing === undefined ? undefined : `${row.id}: "${missing}" was done in no run`;
-  return { schedules, told, failure };
 }
 
 /** Runs a row as liars.test.ts does. */
 export function runInTests(row: Row): Promise<Result> {
-  return runRow(row, (nodes) => (isSlowTier ? (seedsInTests.get(nodes) ?? []) : quickSeeds(row, nodes)));
+  return runRow(row, (nodes) => (isSlowTier ? slowSeeds(row, nodes) : quickSeeds(row, nodes)), seedMaxInTests);
 }
 
 /** Number of schedules outside the slow tier. */

@@ -1,22 +1,28 @@
 /** A short search: every invariant holds, the rare events are reached, and broken rules are found. */
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { addCommands, removeBatch } from "../../consensus/pacing/command-pool.ts";
 import { allMutants } from "../mutants/catalogue/all.ts";
 import { explorerWith } from "../mutants/load-mutant.ts";
 import type { Mutant } from "../mutants/mutant.ts";
+import { assertReached, findBySeed } from "../sim/seed-search.ts";
 import { configurations } from "./configurations.ts";
-import { explore } from "./explore.ts";
+import { explore, type Plan } from "./explore.ts";
 import { replay, shorten } from "./replay.ts";
 import { cloneCore, entriesOf, firstWorld } from "./world.ts";
 
-const order = { depthMax: 60, seed: 1, restartEvery: 300 };
+const order = { depthMax: 60, restartEvery: 300 };
+/** The limit is low, because one seed explores thousands of worlds. */
+const seedMax = 8;
 
-for (const { name, about, bounds, quick, goals } of configurations) {
+for (const { name, about, bounds, quick, quickSeeds, goals } of configurations) {
   test(`${name}: ${quick} worlds of ${about}`, (t) => {
-    const found = explore({ bounds, statesMax: quick, ...order, seed: 3 });
-    t.deepEqual(found.counterexample, undefined);
-    t.is(found.distinct, quick);
-    for (const goal of goals) t.true(found.goals.has(goal), `not reached: ${goal}`);
+    const run = (seed: number): Iterable<string> => {
+      const found = explore({ bounds, statesMax: quick, ...order, seed });
+      t.deepEqual(found.counterexample, undefined, `seed ${seed}`);
+      t.is(found.distinct, quick);
+      return found.goals.keys();
+    };
+    assertReached(t, goals, [{ name: `the configuration ${name}`, saved: quickSeeds, seedMax, run }]);
   });
 }
 
@@ -37,24 +43,39 @@ const prefixSilences: Mutant = {
   find: "from <= Math.min(certificate.index, state.acknowledged, lastIndex(state.tail))",
   replace: "from <= Math.min(state.acknowledged, lastIndex(state.tail))",
 };
+
+/** Explores a broken core until it shows the expected flaw, and returns the path. Any other flaw must be due to the broken rule too. */
+function pathToFlaw(
+  t: ExecutionContext,
+  exploreBroken: typeof explore,
+  plan: Pick<Plan, "bounds" | "statesMax" | "seed">,
+  expected: RegExp,
+): readonly string[] {
+  return findBySeed(t, `a flaw like ${expected}`, { saved: plan.seed, seedMax }, (seed) => {
+    const { counterexample } = exploreBroken({ ...plan, ...order, seed });
+    if (counterexample === undefined || expected.test(counterexample.flaw)) return counterexample?.path;
+    t.is(replay(plan.bounds, counterexample.path).flaw, undefined, `seed ${seed}`);
+    return undefined;
+  });
+}
+
 const canaries = [
-  { name: "two-votes", within: "liar", flaw: "VoteOnce" },
-  { name: "vote-not-written", within: "liar", flaw: "DurableBeforeSent" },
-  { name: "second-log-taken", within: "liar", flaw: "SignOnce" },
-  { name: "late-append-cuts", within: "liar", flaw: "NoFraming" },
-  { name: prefixSilences.name, within: "honest", flaw: "SilencedByLies" },
+  { name: "two-votes", within: "liar", flaw: "VoteOnce", seed: 1 },
+  { name: "vote-not-written", within: "liar", flaw: "DurableBeforeSent", seed: 1 },
+  { name: "second-log-taken", within: "liar", flaw: "SignOnce", seed: 1 },
+  { name: "late-append-cuts", within: "liar", flaw: "NoFraming", seed: 1 },
+  { name: prefixSilences.name, within: "honest", flaw: "SilencedByLies", seed: 1 },
 ];
 
-for (const { name, within, flaw } of canaries) {
+for (const { name, within, flaw, seed } of canaries) {
   test(`canary: the broken rule ${name} has a counterexample, shown move by move`, async (t) => {
     const mutant = [...allMutants, prefixSilences].find((one) => one.name === name);
     const bounds = configurations.find((one) => one.name === within)?.bounds;
     if (mutant === undefined || bounds === undefined) throw new Error(`no mutant ${name}`);
     const { explore: exploreIt, shorten: shortenIt, replay: replayIt } = await explorerWith(mutant);
-    const { counterexample } = exploreIt({ bounds, statesMax: 60_000, ...order });
-    t.true(counterexample?.flaw.startsWith(flaw), counterexample?.flaw);
-    const path = shortenIt(bounds, counterexample?.path ?? []);
-    t.true(path.length > 3 && path.length < (counterexample?.path.length ?? 0));
+    const longPath = pathToFlaw(t, exploreIt, { bounds, statesMax: 60_000, seed }, new RegExp(`^${flaw}`));
+    const path = shortenIt(bounds, longPath);
+    t.true(path.length > 3 && path.length < longPath.length);
     t.true(replayIt(bounds, path).flaw?.startsWith(flaw));
     // No move of the short path can be left out, and with the rule as it is nothing breaks on it.
     t.true(path.every((_, at) => replayIt(bounds, path.toSpliced(at, 1)).flaw?.startsWith(flaw) !== true));
@@ -73,17 +94,17 @@ test("canary: the search finds a commit that leaves overtaken entries in the dis
     find: "state.displaced = usableDisplaced(state);",
     replace: "if ((endOfSegments(state.displaced) ?? 0) <= certificate.index) state.displaced = [];",
   });
-  const { counterexample } = broken.explore({ bounds, statesMax: 60_000, ...order });
-  t.regex(counterexample?.flaw ?? "", /^NeverThrows: Error: would truncate to \d, below the commit index/);
-  t.is(replay(bounds, counterexample?.path ?? []).flaw, undefined);
+  const expected = /^NeverThrows: Error: would truncate to \d, below the commit index/;
+  const path = pathToFlaw(t, broken.explore, { bounds, statesMax: 60_000, seed: 1 }, expected);
+  t.is(replay(bounds, path).flaw, undefined);
 });
 
 test("canary: the search finds nodes that never commit again", async (t) => {
   const bounds = configurations.find(({ name }) => name === "recovery")?.bounds;
   const mutant = allMutants.find(({ name }) => name === "quorum-of-timeouts-plus-one");
   if (bounds === undefined || mutant === undefined) throw new Error("no configuration or mutant");
-  const { counterexample } = (await explorerWith(mutant)).explore({ bounds, statesMax: 1000, ...order });
-  t.regex(counterexample?.flaw ?? "", /^CommitsAgain/);
+  const broken = await explorerWith(mutant);
+  pathToFlaw(t, broken.explore, { bounds, statesMax: 1000, seed: 1 }, /^CommitsAgain/);
 });
 
 test("canary: a leader that stands with its stored proof after a crash signs two logs in one term", async (t) => {

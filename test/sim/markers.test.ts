@@ -1,18 +1,14 @@
-/** Fixed runs reach each rare event; otherwise the simulator would prove nothing about it. */
+/** Simulated runs reach each rare event; otherwise the simulator would prove nothing about it. */
 import test from "ava";
 import { manyElections } from "../mutants/catalogue/many-elections.ts";
 import { markers } from "./markers.ts";
 import { calm, type Options } from "./options.ts";
 import { runMarkers } from "./run-markers.ts";
+import { assertReached, checked, type Scenario } from "./seed-search.ts";
 import { simulate } from "./simulation.ts";
-
-/** After a change of the rules, find other seeds with `--markers`. */
-const seeds = [57, 163, 176, 192];
-const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [1, 3, 6, 7, 8, 9, 10, 12, 13, 15, 32, 36, 43, 52, 122];
 
 /** Changes of which only removed nodes may learn. */
 const formerOnly = {
@@ -25,9 +21,40 @@ const formerOnly = {
   faultMs: 2_000,
 };
 
+/** The same in shorter runs, in which frames are lost and late. */
+const formerLossy = {
+  ...calm,
+  changeEveryMs: 100,
+  formerCutEveryMs: 150,
+  coreOnly: true,
+  commands: 2,
+  faultMs: 1_200,
+  loss: 0.15,
+  delayMs: 20,
+};
+
+/** One validator, which others join. */
+const growing = { ...calm, nodes: 1, changeEveryMs: 150, commands: 4, faultMs: 1_000 };
+
+/** Narrow links, and nodes that pause. */
+const congested = { ...calm, bandwidth: 2, burst: 60, pauseEveryMs: 200, pauseMs: 100, faultMs: 3_000 };
+
+/** Nodes that stay down while the others prune and change the members. */
+const leftBehind = {
+  ...calm,
+  changeEveryMs: 300,
+  checkpointEvery: 12,
+  keepEntries: 1,
+  crashEveryMs: 400,
+  downMs: 1_500,
+  commands: 40,
+  faultMs: 3_000,
+  slowHash: 0.3,
+  sourceLie: "silence",
+};
+
 /** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
-const pruningSeeds = [1, 1006, 1143];
 
 /** Long runs in which few nodes see each certificate, so that locks are left behind. */
 const lossy: Options = {
@@ -40,14 +67,71 @@ const lossy: Options = {
   clients: 3,
   clientLoss: 0.3,
 };
-const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [12, 25, 29, 43, 63, 92, 112, 124];
 
 /** Short terms, in which changes of the members lose their place in the log. */
 const displacing = { ...manyElections, nodes: 4, changeEveryMs: 100, coreOnly: true, commands: 10, faultMs: 2_000 };
+
+const onlyRemovedKnow = "only removed nodes have the newest change when faults end";
+const twoLeaders = "two nodes lead different terms at once";
+const lockCarriedOver = "a lock is carried over an election and committed";
+
+/**
+ * An event that few drawn options reach is searched for in scenarios that make it likely. The limits allow for the rarest
+ * one, `onlyRemovedKnow`, which about one seed in 50 reaches.
+ */
+const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<Options> })[] = [
+  { name: "drawn", options: {}, saved: [57, 163, 176], seedMax: 100 },
+  { name: "withoutReports", options: { checkpointEvery: 0 }, saved: [253, 682, 857], seedMax: 0 },
+  { name: "changing", options: changing, saved: [3, 6, 8, 12, 36, 52], seedMax: 150 },
+  { name: "pruning", options: pruning, saved: [1, 1143], seedMax: 50 },
+  { name: "formerOnly", options: formerOnly, saved: [18, 141], seedMax: 150, searchedFor: [onlyRemovedKnow] },
+  { name: "formerLossy", options: formerLossy, saved: [], seedMax: 500, searchedFor: [onlyRemovedKnow] },
+  {
+    name: "manyElections",
+    options: manyElections,
+    saved: [9],
+    seedMax: 200,
+    searchedFor: [lockCarriedOver, twoLeaders, "a locked suffix is displaced and kept aside", "a leader hands over"],
+  },
+  {
+    name: "displacing",
+    options: displacing,
+    saved: [12],
+    seedMax: 300,
+    searchedFor: ["a displaced change is proposed again"],
+  },
+  { name: "lossy", options: lossy, saved: [38], seedMax: 100, searchedFor: [lockCarriedOver, twoLeaders] },
+  { name: "lossyChanging", options: lossyChanging, saved: [112], seedMax: 100, searchedFor: [twoLeaders] },
+  {
+    name: "growing",
+    options: growing,
+    saved: [],
+    seedMax: 50,
+    searchedFor: ["a single validator becomes several", "a standby becomes a validator without a restart"],
+  },
+  {
+    name: "congested",
+    options: congested,
+    saved: [],
+    seedMax: 50,
+    searchedFor: ["N11 a link's queue is full", "P06 a leader pauses"],
+  },
+  {
+    name: "leftBehind",
+    options: leftBehind,
+    saved: [],
+    seedMax: 100,
+    searchedFor: [
+      "a node installs a snapshot",
+      "a snapshot brings changes of the members",
+      "a source lies to a node that catches up",
+      "a node is three changes behind",
+    ],
+  },
+];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -58,28 +142,16 @@ const unreached = [
   "a displaced suffix is proposed again",
 ];
 
-test("fixed runs reach each rare event", (t) => {
+test("simulated runs reach each rare event", (t) => {
   const names: readonly string[] = [...markers, ...runMarkers];
   t.is(new Set(names).size, names.length);
-  const missing = new Set(names);
-  for (const name of unreached) t.true(missing.delete(name));
-  t.true(missing.size >= 60);
-  const changes = changingSeeds.map((seed) => ({ seed, options: changing }));
-  const runs = [
-    ...seeds.map((seed) => ({ seed })),
-    ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
-    ...changes,
-    ...[2, 15, 18, 95, 141].map((seed) => ({ seed, options: formerOnly })),
-    ...[4, 9, 10, 14].map((seed) => ({ seed, options: manyElections })),
-    { seed: 4, options: displacing },
-    ...lossySeeds.map((seed) => ({ seed, options: lossy })),
-    ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
-    ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
-  ];
-  for (const run of runs) {
-    const { failure, markers: seen } = simulate(run);
-    t.is(failure, undefined);
-    for (const name of seen.keys()) missing.delete(name);
-  }
-  t.deepEqual([...missing], []);
+  const searched = scenarios.flatMap(({ searchedFor = [] }) => searchedFor);
+  for (const name of [...unreached, ...searched]) t.true(names.includes(name), name);
+  const events = names.filter((name) => !unreached.includes(name));
+  t.true(events.length >= 60);
+  const runnable = scenarios.map(({ options, ...scenario }) => ({
+    ...scenario,
+    run: (seed: number) => checked(simulate({ seed, options }), scenario.name).markers.keys(),
+  }));
+  assertReached(t, events, runnable);
 });

@@ -3,6 +3,7 @@ import test from "ava";
 import { cases, isSlowTier } from "../search-size.ts";
 import { calm, orderly } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
+import { checked, findBySeed } from "./seed-search.ts";
 import { simulate } from "./simulation.ts";
 import { twoFaced } from "./two-faced.ts";
 import type { Invariant } from "./world.ts";
@@ -39,9 +40,10 @@ test("clusters answer next to two-faced liars and broken links, also after a shu
 test("every invariant holds when results expire before their lost answers are repeated", (t) => {
   const load = { nodes: 4, clients: 1, commands: 60, processes: 2, faultMs: 3_000 };
   const options = { ...calm, ...load, expiryEntries: 8, checkpointEvery: 12, clientLoss: 0.5 };
-  const { failure, clients } = simulate({ seed: 1, options });
-  t.is(failure, undefined);
-  t.true(clients.tooOld > 0);
+  findBySeed(t, "a client gets the answer tooOld", { saved: 1, seedMax: 50 }, (seed) => {
+    const report = checked(simulate({ seed, options }));
+    return report.clients.tooOld > 0 ? report : undefined;
+  });
 });
 
 test("commands that are signed on threads keep their order, and take effect once with shared keys and restarts", (t) => {

@@ -1,10 +1,10 @@
 /** The simulator itself: runs are repeatable, and its invariants can break. */
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
 import { manyElections } from "../mutants/catalogue/many-elections.ts";
-import { seedsFrom } from "../mutants/hunt.ts";
 import { calm } from "./options.ts";
+import { checked, findBySeed } from "./seed-search.ts";
 import { type Run, simulate } from "./simulation.ts";
 import { replayTape, seededTape } from "./tape.ts";
 
@@ -36,37 +36,35 @@ test("an empty tape gives a run without faults", (t) => {
   t.true(commands > 0);
 });
 
-/**
- * Runs schedules with a rule broken until an invariant breaks, and returns its message. The known seed comes first: it broke one before,
- * and does so until a change of the rules shifts the schedules.
- */
-function firstBreak(run: Omit<Run, "seed">, known: number): string {
-  for (const seed of [known, ...seedsFrom(1, 300)]) {
+/** Runs schedules with a rule broken until one fails as expected. If a seed fails in another way, it must pass with the rule intact. */
+function assertBreaks(t: ExecutionContext, run: Omit<Run, "seed">, saved: number, expected: RegExp): void {
+  findBySeed(t, `a failure like ${expected}`, { saved, seedMax: 300 }, (seed) => {
     const { failure } = simulate({ ...run, seed });
-    if (failure !== undefined) return failure.message;
-  }
-  return "nothing broke";
+    if (failure === undefined || expected.test(failure.message)) return failure;
+    checked(simulate({ seed, options: run.options ?? {} }));
+    return undefined;
+  });
 }
 
 test("canary: a node that forgets its term and vote breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, term: 0 as Term, vote: undefined });
-  t.regex(firstBreak({ remember }, 2), /^invariant (OneVotePerTerm|DurableBeforeSent|NoThrow)/);
+  assertBreaks(t, { remember }, 2, /^invariant (OneVotePerTerm|DurableBeforeSent|NoThrow)/);
 });
 
 test("canary: a node that forgets its lock breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, lock: undefined, displaced: [] });
   const options = { ...manyElections, crashEveryMs: 100, downMs: 20 };
-  t.regex(firstBreak({ remember, options }, 4), /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
+  assertBreaks(t, { remember, options }, 1, /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
 });
 
 test("canary: a node that loses entries it acknowledged breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, tail: [], lock: undefined, displaced: [] });
-  t.regex(firstBreak({ remember }, 1), /gap|^invariant/);
+  assertBreaks(t, { remember }, 1, /gap|^invariant/);
 });
 
 test("canary: a disk that tears a transaction breaks an invariant", (t) => {
   // With drawn options, a crash rarely falls into a sync, and the search takes minutes.
   const options = { ...calm, nodes: 4, commands: 60, faultMs: 3000, crashEveryMs: 60, downMs: 10, syncMs: 20 };
   t.is(simulate({ options, seed: 9 }).failure, undefined);
-  t.regex(firstBreak({ atomicity: "none", options }, 9), /^invariant/);
+  assertBreaks(t, { atomicity: "none", options }, 9, /^invariant/);
 });

@@ -1,6 +1,7 @@
 /** Twins: a share of all small scenarios, and drawn ones, are safe and heal; with one twin too many some are not. */
 import test from "ava";
 import type { NodeId } from "../../../wire/types.ts";
+import { findBySeed } from "../../sim/seed-search.ts";
 import { playTwins } from "./play.ts";
 import { allSmall, drawnScenario, smallCount } from "./scenario.ts";
 
@@ -36,12 +37,8 @@ test("a commit displaces what a node has acknowledged before its acknowledgement
 });
 
 test("canary: with two twins of four nodes some scenario breaks an invariant", (t) => {
-  const names = new Set<string>();
-  for (let seed = 0; seed < 40 && names.size === 0; seed++) {
-    // Each honest node with one copy of both twins: a quorum on either side.
-    const rounds = [{ leader: 1 as NodeId, groups: [0, 0, 0, 1, 1, 1] }];
-    const { failure } = playTwins({ nodes: 4, twins: [1 as NodeId, 2 as NodeId], rounds, seed });
-    if (failure !== undefined) names.add(failure.invariant);
-  }
-  t.true(names.size > 0, "nothing broke");
+  // Each honest node with one copy of both twins: a quorum on either side.
+  const rounds = [{ leader: 1 as NodeId, groups: [0, 0, 0, 1, 1, 1] }];
+  const run = (seed: number) => playTwins({ nodes: 4, twins: [1 as NodeId, 2 as NodeId], rounds, seed }).failure;
+  findBySeed(t, "an invariant breaks", { saved: 0, seedMax: 39 }, run);
 });
