@@ -75,11 +75,11 @@ for (const mutant of allMutants) {
       t.fail("it was never caught: npm run mutants -- --write");
       return;
     }
-    const { caught } = await hunt(mutant, [known.seed, ...seedsFrom(1, moreMax)]);
-    if (caught !== undefined) {
-      const isShifted = caught.seed !== known.seed;
-      found.push({ name: mutant.name, schedules: isShifted ? caught.seed : known.schedules, caught });
-      if (isShifted) t.log(`found by a search, at seed ${caught.seed}: save it with UPDATE_GOLDEN=1`);
+    const hunted = await hunt(mutant, [known.seed, ...seedsFrom(1, moreMax)]);
+    const { caught } = hunted;
+    found.push(hunted);
+    if (caught !== undefined && caught.seed !== known.seed) {
+      t.log(`found by a search, at seed ${caught.seed}: save it with UPDATE_GOLDEN=1`);
     }
     t.not(caught, undefined, "the simulator does not notice it any more: npm run mutants -- --write");
   });
