@@ -1,4 +1,4 @@
-/** Rare events by name. A run counts them, and a test asserts that fixed runs reach them. */
+/** Rare events by name. A run counts them, and a test asserts that runs reach them. */
 
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import { commitIndexOf, nothingMore, type State } from "../../consensus/state.ts";
