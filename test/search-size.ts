@@ -7,7 +7,9 @@ export const searchSeed: number = Number(process.env.JUNO_SEED ?? 1);
 
 /** For the searches that run in both tiers (together/slow-files.ts). A file that runs by its name is in neither. */
 export const isQuickTier: boolean = process.env.JUNO_TESTS === "quick";
-export const isSlowTier: boolean = process.env.JUNO_TESTS === "slow";
+
+/** True in the nightly runs, which have the cases that are too expensive for each change (`withLongForm` in together/slow-files.ts). */
+export const isLongForm: boolean = process.env.JUNO_TESTS === "repeats" || factor > 1;
 
 /** The number of cases of a search that has `quick` of them by default. */
 export function cases(quick: number): number {

@@ -1,7 +1,7 @@
 /** Runs one row under several seeds. */
 
 import { type Engine, loadEngine } from "../../pools/engine.ts";
-import { isSlowTier } from "../search-size.ts";
+import { isLongForm } from "../search-size.ts";
 import { searchSeeds } from "../sim/seed-search.ts";
 import type { Behaviour, Row } from "./behaviour.ts";
 import { perform } from "./perform.ts";
@@ -18,7 +18,7 @@ export type Result = {
 
 /**
  * Seeds of the tests, by size of the cluster: odd ones have a calm network, even ones a rough one. In each four seeds, the last two
- * vote through the leader. Outside the slow tier, only one seed of each size runs.
+ * vote through the leader. Outside the long form, only one seed of each size runs.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
   [4, [1, 4]],
@@ -41,7 +41,7 @@ function quickSeeds({ id }: Row, nodes: number): readonly number[] {
   return savedSeeds[id]?.[nodes] ?? (seedsInTests.get(nodes) ?? []).slice(0, 1);
 }
 
-function slowSeeds(row: Row, nodes: number): readonly number[] {
+function longSeeds(row: Row, nodes: number): readonly number[] {
   return [...new Set([...(seedsInTests.get(nodes) ?? []), ...quickSeeds(row, nodes)])];
 }
 
@@ -83,10 +83,10 @@ export async function runRow(row: Row, seedsOf: (nodes: number) => readonly numb
 
 /** Runs a row as liars.test.ts does. */
 export function runInTests(row: Row): Promise<Result> {
-  return runRow(row, (nodes) => (isSlowTier ? slowSeeds(row, nodes) : quickSeeds(row, nodes)), seedMaxInTests);
+  return runRow(row, (nodes) => (isLongForm ? longSeeds(row, nodes) : quickSeeds(row, nodes)), seedMaxInTests);
 }
 
-/** Number of schedules outside the slow tier. */
+/** Number of schedules outside the long form. */
 export function schedulesOf(row: Behaviour): number {
   return row.nodes.flatMap((nodes) => quickSeeds(row, nodes)).length;
 }

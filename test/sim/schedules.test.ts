@@ -1,6 +1,6 @@
 /** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
-import { cases, isSlowTier } from "../search-size.ts";
+import { cases, isLongForm } from "../search-size.ts";
 import { calm, orderly } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { checked, findBySeed } from "./seed-search.ts";
@@ -8,7 +8,7 @@ import { simulate } from "./simulation.ts";
 import { twoFaced } from "./two-faced.ts";
 import type { Invariant } from "./world.ts";
 
-const count = cases(isSlowTier ? 25 : 12);
+const count = cases(isLongForm ? 25 : 12);
 
 test(`${count} schedules keep every invariant and heal`, async (t) => {
   // Seed 100 runs on real signatures.

@@ -17,7 +17,7 @@ npm test takes the same arguments. For ava's own flags, such as --match, run npx
   --slow AREA ...   only those of some areas: ${areaNames.join(", ")}
   --tools           only those slow tests that use optional programs, such as Chromium
   --shorter         only those slow tests that take seconds, and need no optional programs
-  --repeats         the tests that repeat others under other conditions, which are in neither tier
+  --repeats         the long forms of slow tests, and tests that repeat others under other conditions
   --part K/N        only the Kth of N parts, such as 2/4
   --bare            hides the optional programs, as on a fresh machine
   --other-machine   imitates 16 processors, no /proc and one loopback address, as on a large Mac

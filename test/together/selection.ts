@@ -1,6 +1,6 @@
 /** Which test files a run has, and in which order they start. */
 import { globSync } from "node:fs";
-import { areas, inBoth, repeats, withTools } from "./slow-files.ts";
+import { areas, inBoth, repeats, withLongForm, withTools } from "./slow-files.ts";
 
 /** The usage in run-arguments.ts describes each of these. */
 export type Tier = "quick" | "engine" | "slow" | "tools" | "shorter" | "repeats";
@@ -49,7 +49,7 @@ function areasByFile(): Map<string, string> {
 function filesOfTier({ tier, areas: names = Object.keys(areas) }: Selection): string[] {
   if (tier === "tools") return matching(withTools);
   if (tier === "shorter") return matching(Object.values(areas).flatMap((area) => area.together));
-  if (tier === "repeats") return matching(repeats);
+  if (tier === "repeats") return matching([...repeats, ...withLongForm]);
   const slow = areasByFile();
   if (tier === "slow") return [...slow].filter(([, area]) => names.includes(area)).map(([file]) => file);
   const elsewhere = new Set([...slow.keys(), ...matching(repeats)]);

@@ -5,7 +5,7 @@ import { entryFiles, filesOf, type Group } from "./groups.ts";
 import { reportTimes } from "./report-times.ts";
 import { parseRunArguments } from "./run-arguments.ts";
 import { engineFolders, matching, selectFiles } from "./selection.ts";
-import { areas, inBoth, repeats, withTools } from "./slow-files.ts";
+import { areas, inBoth, repeats, withLongForm, withTools } from "./slow-files.ts";
 
 const parse = (line: string) => parseRunArguments(line.split(" ").filter(Boolean));
 
@@ -20,15 +20,24 @@ function loadedBy(line: string): string[] {
 const quick = loadedBy("");
 const slow = selectFiles({ tier: "slow" }).sort();
 
-test("each test file runs in one tier or as a repeat, except for the searches that are in both tiers", (t) => {
+test("each test file runs in one tier or as a repeat, except for those that run in two sizes", (t) => {
   t.deepEqual(
     [...quick, ...loadedBy("--slow"), ...loadedBy("--repeats")].sort(),
-    [...globSync("test/**/*.test.ts"), ...matching(inBoth)].sort(),
+    [...globSync("test/**/*.test.ts"), ...matching(inBoth), ...matching(withLongForm)].sort(),
   );
   t.deepEqual(
     loadedBy("--tools").filter((file) => !slow.includes(file)),
     [],
   );
+});
+
+test("exactly the files that are listed with a long form have one, so that every case runs somewhere", (t) => {
+  const asks = (file: string): boolean => /^import .*\bisLongForm\b/m.test(readFileSync(file, "utf8"));
+  // The liars' rows get their seeds in this module.
+  const asking = globSync("test/**/*.ts")
+    .filter(asks)
+    .map((file) => file.replace("liars/run-row.ts", "liars/liars.test.ts"));
+  t.deepEqual(asking.sort(), matching(withLongForm).sort());
 });
 
 test("the areas run each slow file once", (t) => {
@@ -56,7 +65,7 @@ test("parts of several areas run each of their files once", (t) => {
 
 test("each pattern of the slow tier matches a file", (t) => {
   const inAreas = Object.values(areas).flatMap(({ alone, together }) => [...alone, ...together]);
-  for (const pattern of [...inAreas, ...withTools, ...inBoth, ...repeats])
+  for (const pattern of [...inAreas, ...withTools, ...inBoth, ...withLongForm, ...repeats])
     t.not(matching([pattern]).length, 0, pattern);
 });
 

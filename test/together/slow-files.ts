@@ -136,6 +136,9 @@ export const withTools: readonly string[] = [
 /** The quick tier runs these too, with fewer cases. */
 export const inBoth: readonly string[] = ["liars/liars"];
 
+/** These searches and benchmarks have a short form in the slow tier. `--repeats` runs them again, with all their cases (`isLongForm`). */
+export const withLongForm: readonly string[] = ["liars/liars", "sim/schedules"];
+
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
 export const repeats: readonly string[] = [
   "cluster/ops/export/api-server",
