@@ -34,8 +34,8 @@ export default {
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,
-  // Files with clusters often wait, so one more file keeps the processors busy. Further ones would only keep more idle nodes running.
-  concurrency: availableParallelism() + 1,
+  // Files with clusters wait for about half of their time. Still more files would only keep more idle nodes running.
+  concurrency: 2 * availableParallelism(),
   sortTestFiles: byStart,
   timeout: "4m",
 };

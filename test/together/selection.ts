@@ -20,9 +20,9 @@ export const selectionOfRun: Selection | undefined = process.env.TEST_SELECTION
 
 export const engineFolders: readonly string[] = ["consensus", "actors", "client", "pools", "wire", "transport"];
 
-/** These take a minute or more. They start first, so that no processor is idle at the end. */
+/** These take longest. They start first, so that no processor is idle at the end. */
 const longest =
-  /\/together\/|\/(history|forgery|kill-cycles|markers|hand-overs|worst-leader|liars|mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[234]|going-back|mixed-cluster|under-load(-older)?|wrong-checkpoints)\.test\.ts$/;
+  /\/together\/|\/(history|kill-cycles|liars|mutants|package|bench-(all|faults|ssh|verbs)|flags|mishaps|console|gaps|old-answers|old-copies-mixed|watched-links|benchmarking|going-back|mixed-cluster(-older)?|under-load(-older)?|wrong-checkpoints)\.test\.ts$/;
 
 export function byStart(a: string, b: string): number {
   // Parts may run on machines with different locales.
