@@ -2,7 +2,7 @@
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
 import fc from "../properties.ts";
-import { seededRuns } from "../search-size.ts";
+import { isLongForm, seededRuns } from "../search-size.ts";
 import { bank, bookOpener } from "./bank-book.ts";
 import { bankHistory } from "./bank-histories.ts";
 import { mayStop, namesAmount, showsChange } from "./judge-history.ts";
@@ -146,7 +146,7 @@ test.serial("generated histories", async (t) => {
     }
     if (code === 0 && change === "none" && history.form === "identifiers") t.is(excess, 0, shown);
   });
-  await fc.assert(holds, { ...seededRuns(40), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 40 : 15), endOnFailure: true });
   t.log(seen);
   t.true(Object.values(seen).every((count) => count > 0));
 });

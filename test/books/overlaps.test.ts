@@ -1,7 +1,7 @@
 /** A bank's row is skipped only if it is shown to be in the book. In doubt the import stops, and its advice leads to the true balance. */
 import test from "ava";
 import fc from "../properties.ts";
-import { seededRuns } from "../search-size.ts";
+import { isLongForm, seededRuns } from "../search-size.ts";
 import { bank, bookOpener } from "./bank-book.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
@@ -304,7 +304,7 @@ test.serial("statements of two cards, cut by days of posting that lag, leave the
       }
     },
   );
-  await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
   t.true(seen.stops > 0 && seen.overlaps > 0, "the histories have both doubts and overlaps");
 });
 
@@ -372,7 +372,7 @@ test.serial("pending payments that are booked on any day under new identifiers a
     t.like(await load(rows.filter((_, i) => !stderr.includes(`line ${i + 2}, `))), { code: 0 });
     t.is((await book.balance()).toFixed(2), (before - 60).toFixed(2));
   });
-  await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
 });
 
 const month = ["@03,Fuel,-40", "@18,Tea,-3", "@20,Soap,-5"];
@@ -478,7 +478,7 @@ test.serial("growing exports among postings by hand stop exactly if an identifie
       }
     }
   });
-  await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
   t.true(stops > 0, "the histories have changed identifiers");
 });
 
@@ -509,6 +509,6 @@ test.serial("pages in either order lose no fare unnamed, and stop only if the cu
       }
     },
   );
-  await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
   t.true(lost > 0, "some pages end between equal fares");
 });

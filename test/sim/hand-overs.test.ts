@@ -1,5 +1,6 @@
 /** An overloaded cluster changes its honest leader now and then. That must be cheap and harmless. Whole nodes in virtual time. */
 import test from "ava";
+import { isLongForm } from "../search-size.ts";
 import { type ClosedLoopClusterOptions, createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { applyMs, heavyCall, sendSteadily } from "./worst-leader.ts";
 
@@ -66,6 +67,7 @@ const floods: readonly (readonly [string, number[], Uint8Array, ClosedLoopCluste
 ];
 
 for (const [name, sizes, payload, options, handOversMin] of floods) {
+  if (!isLongForm && options.nodes === 16) continue;
   test(`hand-overs cost a flood at most 5 % of its rate ${name}`, (t) => {
     let [withHandOvers, without] = [0, 0];
     for (const clients of sizes) {

@@ -1,14 +1,17 @@
 /** docs/internals/consensus.md, Broken links: the cluster answers while it has a hub. Pauses are in longest election timeouts. */
 import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { breakLinks, drawStop, flawOf, type Liar, pass, repairLinks, startOutage, stopLeader } from "./link-outage.ts";
 import { allLinkSets, describeLinks, drawLinkSet, hubsOf, idsOf, starAround } from "./link-sets.ts";
 
-test("four nodes answer and keep up with every set of broken links that leaves a hub", (t) => {
+const whichSets = isLongForm ? "every set" : "every third set";
+
+test(`four nodes answer and keep up with ${whichSets} of broken links that leaves a hub`, (t) => {
   const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0);
   t.is(sets.length, 53);
-  for (const links of sets) t.is(flawOf(breakLinks(links, searchSeed), 2), undefined, describeLinks(links));
+  const chosen = sets.filter((_, at) => isLongForm || at % 3 === 0);
+  for (const links of chosen) t.is(flawOf(breakLinks(links, searchSeed), 2), undefined, describeLinks(links));
 });
 
 test("four nodes replace a leader that is shut down next to broken links", (t) => {
@@ -19,7 +22,7 @@ test("four nodes replace a leader that is shut down next to broken links", (t) =
   for (const { links, pause } of withHub) t.true(pause <= 2, `a pause of ${pause} with ${describeLinks(links)}`);
 });
 
-for (const [nodes, isOneWay, count, pauseMax] of [
+for (const [nodes, isOneWay, longCount, pauseMax] of [
   [4, true, 12, 3],
   [7, false, 4, 3],
   [7, true, 4, 3],
@@ -27,7 +30,8 @@ for (const [nodes, isOneWay, count, pauseMax] of [
   [10, true, 2, 3],
 ] as const) {
   test(`${nodes} nodes answer and keep up with links broken ${isOneWay ? "one way" : "both ways"}`, (t) => {
-    for (const seed of idsOf(cases(count)).map((at) => searchSeed + at)) {
+    const count = isLongForm ? cases(longCount) : Math.ceil(longCount / 4);
+    for (const seed of idsOf(count).map((at) => searchSeed + at)) {
       const links = drawLinkSet(seeded(seed, "links"), nodes, isOneWay);
       t.is(flawOf(breakLinks(links, seed), pauseMax), undefined, `seed ${seed}: ${describeLinks(links)}`);
     }
@@ -47,7 +51,8 @@ const lies: Readonly<Record<string, Liar["withholds"]>> = {
 
 for (const [what, withholds] of Object.entries(lies)) {
   test(`a cluster with an honest hub answers although a liar withholds ${what}`, (t) => {
-    for (const [at, nodes] of [4, 4, 4, 4, 7, 10].entries()) {
+    const sizes = isLongForm ? [4, 4, 4, 4, 7, 10] : [4, 4, 7];
+    for (const [at, nodes] of sizes.entries()) {
       const seed = searchSeed + at;
       const liar = { node: seed % nodes, withholds };
       const links = drawLinkSet(seeded(seed, "links"), nodes, at % 2 === 1, [liar.node]);
@@ -85,6 +90,7 @@ test("a cluster that had no hub for five minutes answers soon after the repair",
     [4, true],
     [7, true],
   ] as const) {
+    if (!isLongForm && nodes > 4) continue;
     const links = drawStop(nodes, searchSeed, isOneWay);
     const timeouts = repairLinks(links, searchSeed);
     t.true(timeouts <= 3, `${timeouts} timeouts after ${describeLinks(links)}`);

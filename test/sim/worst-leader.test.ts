@@ -1,7 +1,7 @@
 /** The promise of docs/internals/consensus.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
 import test, { type ExecutionContext } from "ava";
 import { faultyMax } from "../../wire/quorum.ts";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
 import { describeWorst, meanMsMaxOf, play, type Strategy, searchWorst, sendSteadily } from "./worst-leader.ts";
 
@@ -127,7 +127,9 @@ test("the search judges each strategy by the bound for its own delay of ticks", 
 
 test("no faulty leader keeps a command for 10 s, or stays while it adds more on average than the manual allows", (t) => {
   const starts = [...hidden, ...Object.values(replaced), ...hiding.slice(0, 2)];
-  const { longest, meanIfKept } = searchWorst({ runs: cases(20), seed: searchSeed, forMs: 40_000 }, starts);
+  // Both forms play every known strategy before they try new ones.
+  const runs = isLongForm ? cases(20) : starts.length + 2;
+  const { longest, meanIfKept } = searchWorst({ runs, seed: searchSeed, forMs: 40_000 }, starts);
   t.true(longest.ms < 10_000, describeWorst(longest));
   t.true(meanIfKept.ms > 50 && meanIfKept.ms < meanMsMaxOf(meanIfKept.strategy), describeWorst(meanIfKept));
 });

@@ -137,7 +137,14 @@ export const withTools: readonly string[] = [
 export const inBoth: readonly string[] = ["liars/liars"];
 
 /** These searches and benchmarks have a short form in the slow tier. `--repeats` runs them again, with all their cases (`isLongForm`). */
-export const withLongForm: readonly string[] = ["liars/liars", "sim/schedules"];
+export const withLongForm: readonly string[] = [
+  "books/{histories,overlaps}",
+  "liars/liars",
+  "liars/mutators/byzz-fuzz",
+  "sim/schedules",
+  "sim/{hand-overs,overload,partial-links,worst-leader}",
+  "state-machine/total/{log-alone,stored-prices}",
+];
 
 /** These repeat other tests under other conditions. They are in neither tier: `.ci/run release` runs them. */
 export const repeats: readonly string[] = [

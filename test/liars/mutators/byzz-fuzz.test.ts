@@ -1,7 +1,7 @@
 /** Messages with a changed field, in a few rounds: every invariant holds, the cluster heals, and every field gets its turn. */
 import test from "ava";
 import { encodeSigned, senderOf } from "../../../wire/envelope.ts";
-import { cases } from "../../search-size.ts";
+import { cases, isLongForm } from "../../search-size.ts";
 import { calm } from "../../sim/options.ts";
 import { simulate } from "../../sim/simulation.ts";
 import { seededTape } from "../../sim/tape.ts";
@@ -10,7 +10,7 @@ import { cluster } from "../../wire/cluster.ts";
 import { byzzFuzz, faultMs } from "./byzz-fuzz.ts";
 import { type Memory, mutate, pathsOf, remember, type Scope } from "./fields.ts";
 
-const seedsPerSize = cases(5);
+const seedsPerSize = isLongForm ? cases(5) : 2;
 
 for (const scope of ["small", "any"] as const satisfies readonly Scope[]) {
   test(`liars with changes of ${scope} scope break nothing`, (t) => {

@@ -9,13 +9,18 @@ import { firstStackKb } from "../../../pools/thread-memory.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { unansweredText } from "../../../state-machine/state-machine.ts";
 import { Tape } from "../../hopper/run/tape.ts";
+import { isLongForm } from "../../search-size.ts";
 import { apply, ask, call, type Entry, many, publish, restore, sent, startHost } from "./host.ts";
 import { chains, damaged, damagedText, type Log, randomLog } from "./random-log.ts";
 import { type Habits, type Replayed, replay } from "./replay.ts";
 
 const firstSeed = Number(process.env.JUNO_SEED ?? 1);
-const seeds = Array.from({ length: Number(process.env.JUNO_LOGS ?? newestRules) }, (_, i) => firstSeed + i);
-const logOf = (seed: number): Log => randomLog(seed, 1 + (seed % newestRules), 30);
+const allSeeds = Array.from({ length: Number(process.env.JUNO_LOGS ?? newestRules) }, (_, i) => firstSeed + i);
+const rulesOf = (seed: number): number => 1 + (seed % newestRules);
+const logOf = (seed: number): Log => randomLog(seed, rulesOf(seed), 30);
+/** The long form has a log for each version of the rules, and the short form only for the oldest and the newest. */
+const hasAllLogs = isLongForm || process.env.JUNO_LOGS !== undefined;
+const seeds = allSeeds.filter((seed) => hasAllLogs || [1, newestRules].includes(rulesOf(seed)));
 
 function startThread(stackSizeMb: number): Worker {
   return new Worker(new URL("./replay-thread.ts", import.meta.url), { resourceLimits: { stackSizeMb } });

@@ -6,6 +6,7 @@ import { startMoneyMachine } from "../../../bench/parts/bench-machine.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { medianOf, processorMs } from "../../processor-time.ts";
+import { isLongForm } from "../../search-size.ts";
 import { apply, ask, startHost } from "./host.ts";
 import { storedRows } from "./stored-rows.ts";
 
@@ -13,6 +14,9 @@ import { storedRows } from "./stored-rows.ts";
 const factorMaxOf = (isFlat: boolean, use: string): number => (isFlat && use !== "list" ? 20 : 60);
 /** The median counts, since the platform may optimise code or collect garbage during a measurement. */
 const measurementCount = 9;
+/** The short form compares the outcomes of all rows. It times only empty lists, keys with functions, and the slowest rows. */
+const alwaysTimed = /times (\[+\]+ in|(insert\(emptyMap\(\), true|capturing).* with a function)/;
+const timesAllRows = isLongForm || process.env.JUNO_COSTLY === "all";
 
 const money = await startMoneyMachine(100, new AbortController().signal);
 const random = createRandom(1);
@@ -43,6 +47,7 @@ for (const { description, isFlat, setUp, calls } of storedRows()) {
       t.regex(text, /^Fault Done/);
       t.is(text, apply(open, entry).text);
       pack();
+      if (!timesAllRows && !alwaysTimed.test(description)) continue;
       const run = (): void => {
         for (let i = 0; i < 4; i++) {
           apply(packed, entry);
