@@ -7,21 +7,30 @@ import { bothWays, starAround } from "../sim/link-sets.ts";
 
 const files = ["pings.txt", "older-peers.txt", "broken-links.txt"];
 
+type Failure = { readonly invariant: string; readonly message: string };
+
 /** What breaks; undefined if nothing does. */
-export function runLinks(): { readonly invariant: string; readonly message: string } | undefined {
+export function runLinks(): Failure | undefined {
   // Node 2 leads at first. The first set leaves a star around node 1, and the second cuts node 0 off from the leader.
   for (const links of [starAround(1, 4), bothWays(4, [[0, 2]])]) {
     const flaw = flawOf(breakLinks(links, 1), 2);
     if (flaw !== undefined) return { invariant: "CommitsWithAHub", message: flaw };
   }
+  const failure = runScenarios();
+  if (failure !== undefined) return failure;
+  // This is the slowest run. The hub has one of the last ranks.
+  const flaw = flawOf(breakLinks(starAround(1, 16), 1), 4);
+  return flaw === undefined ? undefined : { invariant: "CommitsWithAHub", message: flaw };
+}
+
+/** Only the scenarios, which take a fraction of the time of a simulated cluster. */
+export function runScenarios(): Failure | undefined {
   for (const file of files) {
     const scenarios = scenariosOf(readFileSync(new URL(`../consensus/scenarios/${file}`, import.meta.url), "utf8"));
     const differing = scenarios.find(({ text, above }) => !happens(file, text, above));
     if (differing !== undefined) return { invariant: "Scenario", message: `not as written: ${differing.name}` };
   }
-  // This is the slowest run. The hub has one of the last ranks.
-  const flaw = flawOf(breakLinks(starAround(1, 16), 1), 4);
-  return flaw === undefined ? undefined : { invariant: "CommitsWithAHub", message: flaw };
+  return undefined;
 }
 
 function happens(file: string, text: string, above: number): boolean {

@@ -66,7 +66,10 @@ export async function simulatorWith(mutant: Mutant): Promise<Simulate> {
 /** The mutant's fixed run, which returns what breaks; undefined if nothing does. */
 export async function fixedRunWith(mutant: Mutant): Promise<(typeof StoreRun)["runStore"]> {
   if (mutant.run === "busy") return (await importWith<typeof BusyRun>(mutant, "test/mutants/busy-run.ts")).runBusy;
-  if (mutant.run === "links") return (await importWith<typeof LinksRun>(mutant, "test/mutants/links-run.ts")).runLinks;
+  if (mutant.run === "links" || mutant.run === "scenarios") {
+    const { runLinks, runScenarios } = await importWith<typeof LinksRun>(mutant, "test/mutants/links-run.ts");
+    return mutant.run === "links" ? runLinks : runScenarios;
+  }
   const module: typeof StoreRun = await import(urlWith(mutant, "test/mutants/store-run.ts"));
   return module.runStore;
 }

@@ -16,8 +16,11 @@ export type Mutant = {
   readonly liars?: false | string;
   /** The run is that row's own among four nodes, and the row's expectation counts like an invariant. */
   readonly observes?: true;
-  /** One fixed run has to notice instead of the seeded ones: of a real store, a busy cluster or broken links (the files `*-run.ts`). */
-  readonly run?: "store" | "busy" | "links";
+  /**
+   * One fixed run has to notice instead of the seeded ones: of a real store, a busy cluster or broken links (the files `*-run.ts`).
+   * With "scenarios", the scenarios of links-run.ts have to notice without its simulated clusters.
+   */
+  readonly run?: "store" | "busy" | "links" | "scenarios";
   /** Signatures have a second form, and liars make use of it. */
   readonly malleable?: true;
 };

@@ -1,7 +1,7 @@
 /** Commits and elections while links are broken. */
 import type { Mutant } from "../mutant.ts";
 
-const fixed = { run: "links", liars: false } as const;
+const fixed = { run: "scenarios", liars: false } as const;
 
 export const linkMutants: readonly Mutant[] = [
   {
@@ -10,7 +10,8 @@ export const linkMutants: readonly Mutant[] = [
     file: "consensus/certify.ts",
     find: "if (node !== state.config.self) beginPassing(",
     replace: "if (node < 0) beginPassing(",
-    ...fixed,
+    run: "links",
+    liars: false,
   },
   {
     name: "passes-one-round",
@@ -18,7 +19,8 @@ export const linkMutants: readonly Mutant[] = [
     file: "consensus/passing.ts",
     find: "const isAgain = before !== undefined &&",
     replace: "const isAgain = before !== undefined && index < 0 &&",
-    ...fixed,
+    run: "links",
+    liars: false,
   },
   {
     name: "passes-for-good",

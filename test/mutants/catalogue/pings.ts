@@ -1,7 +1,7 @@
 /** The rules of docs/internals/elections.md. Most of them only make a cluster slower when they are broken, so a scenario has to notice. */
 import type { Mutant } from "../mutant.ts";
 
-const fixed = { run: "links", liars: false } as const;
+const fixed = { run: "scenarios", liars: false } as const;
 
 const sending: readonly Mutant[] = [
   {
@@ -174,7 +174,8 @@ const standing: readonly Mutant[] = [
     file: "consensus/terms/pings.ts",
     find: "linked >= state.quorum",
     replace: "linked >= 1",
-    ...fixed,
+    run: "links",
+    liars: false,
   },
   {
     name: "one-way-suffices",
