@@ -6,7 +6,10 @@ import { rows } from "./registry.ts";
 import { runInTests, runRow } from "./run-row.ts";
 import { liarsPage } from "./table.ts";
 
-/** Lies about entries, elections, certificates, answers and members. The slow tier runs all rows. */
+/**
+ * Lies about entries, elections, certificates, answers and members. The slow tier runs all rows, and the long form gives each row more
+ * seeds (run-row.ts).
+ */
 const quickRows = ["B01", "B09", "B17", "B23", "A5", "A19", "A28"];
 
 for (const row of rows) {
