@@ -31,6 +31,7 @@ import { environmentWithoutSettings, type Logged, type Machine, machineAt, type 
 import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
+import { untilStored } from "./until-stored.ts";
 import { endedTerms } from "./watch-nodes.ts";
 import { at, type DriverOptions, type Sender, startDriver, type Workload } from "./workloads.ts";
 
@@ -103,7 +104,7 @@ export type BenchCluster = AsyncDisposable & {
   readonly kill: (node: number, by: "SIGKILL" | "SIGTERM") => number;
   /** Stops a node and starts it again, as this checkout if one is given. Returns the seconds from its start until it listens. */
   readonly restart: (node: number, checkout?: string) => Promise<number>;
-  /** Stops a node, audits its log, and counts each client's commands after a log index. */
+  /** Stops a node once it has stored its commits, audits its log, and counts each client's commands after a log index. */
   readonly audit: (node: number, after: number) => Promise<Logged[]>;
   /** Stops all processes and removes the folder; may be called again. */
   readonly stop: () => Promise<void>;
@@ -387,7 +388,12 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
       await untilLed(statuses, signal, options);
       return seconds;
     },
-    audit: (id, after) => end(id, "SIGTERM").then(() => at(nodes, id).machine.audit(at(nodes, id).name, after)),
+    audit: async (id, after) => {
+      const { name, machine } = at(nodes, id);
+      await untilStored(() => machine.status(name), signal);
+      await end(id, "SIGTERM");
+      return machine.audit(name, after);
+    },
     stop,
     [Symbol.asyncDispose]: stop,
   };

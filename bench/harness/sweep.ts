@@ -6,6 +6,7 @@ import { processCount, timeoutScaleIn } from "../../cluster/ops/launch/process-g
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../config/layouts.ts";
 import { faultyMax } from "../../wire/quorum.ts";
+import { freshStatuses } from "../faults/fresh-statuses.ts";
 import { connectSpareClient } from "../faults/spare-client.ts";
 import { relayOptions } from "../links/delay-links.ts";
 import { equalDelays } from "../regions/regions.ts";
@@ -204,7 +205,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   const pids = new Set<number>();
   const cluster = await startCluster(variant, use, session, cleaning, pids);
   await cluster.leader();
-  const { commitIndex } = await furthestOf(cluster);
+  const auditedAfter = use.audit ? (await furthestOf(cluster)).commitIndex : 0;
   if (session.hosts === undefined) for (const { pid } of await cluster.statuses()) pids.add(pid);
   let isSuspended = false;
   const signalAll: VariantCluster["signalAll"] = (signal) => {
@@ -234,7 +235,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
     });
   const finish = async (): Promise<void> => {
     if (!use.audit) return;
-    const clients = await cluster.audit((await furthestOf(cluster)).id, commitIndex);
+    const clients = await cluster.audit((await furthestOf(cluster)).id, auditedAfter);
     const logged = clients.reduce((sum, { commands }) => sum + commands, 0);
     if (logged !== counted) throw new Error(`${counted} commands were counted, but the audited log has ${logged}`);
     session.say(`audit: the log is valid, and has exactly the ${counted} commands counted, including the warm-up`);
@@ -301,6 +302,7 @@ async function startCluster(
   return { ...here, generators: [(await use.feed?.(here, cleaning, pids)) ?? generatorOf(here.driver, here.signal)] };
 }
 
+/** This node has committed every command that was answered before the call. */
 async function furthestOf(cluster: BenchCluster): Promise<NodeStatus> {
-  return (await cluster.statuses()).reduce((best, one) => (one.commitIndex > best.commitIndex ? one : best));
+  return (await freshStatuses(cluster)).reduce((best, one) => (one.commitIndex > best.commitIndex ? one : best));
 }

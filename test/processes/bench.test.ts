@@ -10,6 +10,8 @@ import { sampleRun } from "../bench/sample-run.ts";
 import { leftNothing } from "../e2e/bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "../e2e/bench-process.ts";
 import { rowsOf } from "../e2e/bench-run-file.ts";
+import { importing } from "../e2e/cluster-processes.ts";
+import { writeMutatedActors } from "../loading/bundle.ts";
 
 test.serial("a run names its processes, counts each once, and leaves out what it cannot measure", async (t) => {
   const folders = benchFolders(t);
@@ -37,6 +39,26 @@ test.serial("a run names its processes, counts each once, and leaves out what it
   t.regex(readFileSync(join(folders.out, "throughput.svg"), "utf8"), /with --processes 1/);
   t.regex(renderComparison(sampleRun("throughput"), run), /the setting processes differs: not given before, 1 after/);
   leftNothing(t, folders);
+});
+
+test.serial("an audit counts the last commands, even if the node's stop loses their commit certificate", async (t) => {
+  const losing = {
+    name: "stop-loses-held-writes",
+    breaks: "an orderly stop stores all commits",
+    file: "cluster/threads/consensus-host.ts",
+    find: "...releaseHeld(state)",
+    replace: "",
+  };
+  const { NODE_OPTIONS = "" } = process.env;
+  t.teardown(() => void Object.assign(process.env, { NODE_OPTIONS }));
+  Object.assign(process.env, importing(await writeMutatedActors([losing])));
+  const folders = benchFolders(t);
+  // With slow ticks, the node holds the certificate back for half a second.
+  const slowTicks = "--set consensus.tickMs=100 --set consensus.candidateDelayMs=100";
+  const line = `flood -n 1 --quick --workload demo --commands 20 --warm-up 0 --audit ${slowTicks} --out`;
+  const { code, stderr } = await runBenchHere(folders, [...line.split(" "), folders.out]);
+  t.is(code, 0, stderr);
+  t.regex(stderr, /exactly the 20 commands/);
 });
 
 test.serial("a flood reports the memory of processes", async (t) => {
