@@ -1,6 +1,6 @@
 /**
  * A saturated validator with a thread for each actor, and its standby, keep up with their housekeeping. A single validator has rounds as
- * quick as those of a site with a machine for each node. For the long form, which also checks that memory levels off:
+ * quick as those of a site with a machine for each node. The soak runs all loads, and also checks that memory levels off:
  *
  *   TEST_LOAD_SECONDS=300 npx ava --timeout 10m test/e2e/lasting-loads.test.ts
  */
@@ -17,6 +17,7 @@ import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { isLongForm } from "../search-size.ts";
 import { httpOf, juno, saved } from "./application-cluster.ts";
 import { clusterOf, eventually, type TestCluster } from "./cluster-processes.ts";
 import { makeLaterNode, must } from "./member-changes.ts";
@@ -102,7 +103,11 @@ function checkLongRun(t: ExecutionContext, samples: readonly Sample[], node: num
   t.true(peaks[4] <= 1.25 * Math.max(...peaks.slice(0, 3)), "memory levels off");
 }
 
-for (const load of loads.filter(({ isLong }) => longMs > 0 || !isLong)) {
+function isInThisRun({ from }: Load): boolean {
+  return from === undefined || longMs > 0 || (from === "long form" && isLongForm);
+}
+
+for (const load of loads.filter(isInThisRun)) {
   test.serial(
     `under ${load.name}, probes answer, checkpoints, pruning and time advance, and SIGTERM stops`,
     async (t) => {
