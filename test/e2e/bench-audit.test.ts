@@ -6,7 +6,7 @@ import { writeMutatedActors } from "../loading/bundle.ts";
 import { benchFolders, runBenchHere } from "./bench-process.ts";
 import { importing } from "./cluster-processes.ts";
 
-/** Floods an application, and returns all that the benchmark prints. */
+/** Floods an application, and returns all that the benchmark prints. Delayed links keep the flood from using all processors. */
 async function failedFlood(t: ExecutionContext, application: string, flags: string): Promise<string> {
   const folders = benchFolders(t);
   const file = (name: string, source: string): string => {
@@ -14,7 +14,7 @@ async function failedFlood(t: ExecutionContext, application: string, flags: stri
     return join(dirname(folders.out), name);
   };
   const { code, stdout, stderr } = await runBenchHere(folders, [
-    ...`flood --quick --keys 4 ${flags}`.split(" "),
+    ...`flood --quick --keys 4 --open 64 --delay 10 ${flags}`.split(" "),
     ...["--application", file("application.mjs", application), "--out", folders.out],
     ...["--workload", file("add.mjs", 'export const next = () => "add";')],
   ]);
@@ -46,7 +46,7 @@ test.serial("an application that ignores its snapshot fails a restart, and no de
       snapshot: () => new TextEncoder().encode(String(count)),
     };
   }`;
-  const printed = await failedFlood(t, forgetful, "--fault restart --warm-up 2 --set consensus.checkpointEntries=256");
+  const printed = await failedFlood(t, forgetful, "--fault restart --warm-up 2 --set consensus.checkpointEntries=100");
   t.regex(printed, /differs from the one that validators agree on|DIFFERENT STATES/);
   t.notRegex(printed, /kept in|next start/);
 });
