@@ -98,14 +98,15 @@ if (isLongForm)
 
 const endless = "latency --payload 10 --keys 1 --rates 10 --seconds 1 --warm-up 0 --runs 100";
 
-withSsh(`Ctrl-C leaves nothing on the hosts, and an unknown host key is refused ${needs}`, async (t) => {
-  const { run, left, path } = await startHosts(t, 1);
-  const { stdout, stderr } = await run(endless, (text) => text.includes("run 1 of"));
-  t.regex(stdout, /ERROR: interrupted/, stderr);
-  t.deepEqual(left(), []);
-  writeFileSync(path("known"), "");
-  t.regex((await run(endless)).stderr, /^latency: 10\.77\.0\.1: .*Host key verification failed/);
-});
+if (isLongForm)
+  withSsh(`Ctrl-C leaves nothing on the hosts, and an unknown host key is refused ${needs}`, async (t) => {
+    const { run, left, path } = await startHosts(t, 1);
+    const { stdout, stderr } = await run(endless, (text) => text.includes("run 1 of"));
+    t.regex(stdout, /ERROR: interrupted/, stderr);
+    t.deepEqual(left(), []);
+    writeFileSync(path("known"), "");
+    t.regex((await run(endless)).stderr, /^latency: 10\.77\.0\.1: .*Host key verification failed/);
+  });
 
 if (isLongForm)
   withSsh(`hosts clean up by themselves when the network falls silent ${needs}`, async (t) => {

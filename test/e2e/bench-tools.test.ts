@@ -6,6 +6,7 @@ import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
 import { hasH2load } from "../../bench/peers/h2load.ts";
 import { findPostgres } from "../../bench/peers/postgres-cluster.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
+import { isLongForm } from "../search-size.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";
 
@@ -13,11 +14,13 @@ const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
 const withPostgres = findPostgres().ok ? inEtcd : test.serial.skip;
 const withH2load = hasH2load() ? inEtcd : test.serial.skip;
 const metrics = ["rate", "latency p50", "CPU of all members", "CPU of the client"];
+const loadCount = isLongForm ? 7 : 2;
 let peersRun: Promise<RunFile> | undefined;
 
-/** One run measures all peers that are installed. */
+/** One run measures all peers that are installed. The short form has only the loads of std/money. */
 function peers(t: ExecutionContext): Promise<RunFile> {
-  peersRun ??= measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
+  const line = "peers --quick --runs 1 --keys 2 --accounts 10";
+  peersRun ??= measured(t, isLongForm ? line : `${line} --workload money`);
   return peersRun;
 }
 
@@ -25,7 +28,7 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
   const { rows, settings, notes, conditions } = await peers(t);
   t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
-  t.is(loads.size, 7);
+  t.is(loads.size, loadCount);
   t.deepEqual(
     conditions?.observations.map(({ name }) => name).sort(),
     [...loads]
@@ -33,7 +36,7 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
       .map((load) => `Juno, ${load}`)
       .sort(),
   );
-  t.true(loads.has("key-value store, 2 clients"));
+  t.is(loads.has("key-value store, 2 clients"), isLongForm);
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);
@@ -48,7 +51,7 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
 
 withPostgres("peers: PostgreSQL (needs apt-get install etcd-server postgresql)", async (t) => {
   const byLoad = Map.groupBy((await peers(t)).rows, ({ x }) => x);
-  t.is(byLoad.size, 7);
+  t.is(byLoad.size, loadCount);
   for (const own of byLoad.values())
     for (const metric of metrics)
       isNear(t, oneOf(own, "Juno / PostgreSQL", metric), oneOf(own, metric, "Juno") / oneOf(own, metric, "PostgreSQL"));

@@ -139,7 +139,7 @@ export const inBoth: readonly string[] = ["liars/liars"];
 /** These searches and benchmarks have a short form in the slow tier. `--repeats` runs them again, with all their cases (`isLongForm`). */
 export const withLongForm: readonly string[] = [
   "books/{histories,overlaps}",
-  "e2e/bench-{faults,refusals,regions,ssh,sweeps,verbs}",
+  "e2e/bench-{faults,refusals,regions,ssh,sweeps,tools,verbs}",
   "e2e/lasting-loads",
   "liars/liars",
   "liars/mutators/byzz-fuzz",
