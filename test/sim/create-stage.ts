@@ -20,7 +20,7 @@ import { createMembership } from "./membership.ts";
 import { createNetwork } from "./network.ts";
 import { planNodeFaults } from "./node-faults.ts";
 import { planChanges } from "./operator.ts";
-import { swarm } from "./options.ts";
+import { type Options, swarm } from "./options.ts";
 import { createSchedule } from "./schedule.ts";
 import { crash, createNode, type SimNode } from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
@@ -120,16 +120,15 @@ export function createStage(run: Run): Stage {
   const stage: Stage = {
     ...ground,
     ...{ trace, clients, world, invariants, network, cuts, faults, tricks, ending },
-    hosts:
-      options.changeEveryMs > 0 || options.checkpointEvery > 0
-        ? createHosts({
-            ...operator,
-            choose: tape.stream("hosts"),
-            count: marks.count,
-            answerClient: clients.answer,
-            mayPrune: ending.mayPrune,
-          })
-        : undefined,
+    hosts: needsLearners(options)
+      ? createHosts({
+          ...operator,
+          choose: tape.stream("hosts"),
+          count: marks.count,
+          answerClient: clients.answer,
+          mayPrune: ending.mayPrune,
+        })
+      : undefined,
     describe: trace.isOn ? frameDescriber(members.cluster) : () => "",
     watchers: watchersOf(invariants),
     markers: marks.counts,
@@ -200,4 +199,12 @@ function watchersOf(invariants: readonly Invariant[]): Watchers {
     boot: invariants.flatMap(({ onBoot }) => onBoot ?? []),
     survey: invariants.flatMap(({ onSurvey }) => onSurvey ?? []),
   };
+}
+
+/**
+ * Every real node has a learner. Other runs leave it out, so that SYNC has to work alone. Next to lasting broken links, SYNC alone can take
+ * minutes to find a peer that it reaches (docs/internals/catching-up.md).
+ */
+function needsLearners({ changeEveryMs, checkpointEvery, brokenLinks }: Options): boolean {
+  return changeEveryMs > 0 || checkpointEvery > 0 || brokenLinks !== "none";
 }

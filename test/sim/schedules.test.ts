@@ -86,3 +86,7 @@ test("a client learns of a change from the only validator left, which crashed wh
 test("a node may let go of its lock's entries once a later term has committed others", (t) => {
   t.is(simulate({ seed: 9_501_630 }).failure, undefined);
 });
+
+test("a follower that is far behind, and reaches only the hub, catches up before n terms have failed", (t) => {
+  t.is(simulate({ seed: 13_902_477 }).failure, undefined);
+});
