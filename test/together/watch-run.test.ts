@@ -52,6 +52,19 @@ test("a failure in a group is that of the file which its title names", async (t)
   t.deepEqual((await run(t, source, 60_000)).failedFiles, ["test/b.test.ts"]);
 });
 
+test("an unhandled rejection in a group is that of the file which ran at the time", async (t) => {
+  const source = `import { setImmediate } from "node:timers/promises";
+    import { enterFile } from "${import.meta.resolve("./progress.ts")}";
+    test("a", async (t) => {
+      enterFile("test/b.test.ts");
+      Promise.reject(new Error("no"));
+      await setImmediate();
+      enterFile("test/c.test.ts");
+      t.pass();
+    });`;
+  t.deepEqual((await run(t, source, 60_000)).failedFiles, ["test/b.test.ts"]);
+});
+
 test("a run has the verdict of its tests, and the time of each file", async (t) => {
   const waits = 'test("a", async (t) => t.falsy(await new Promise((done) => setTimeout(done, 300))));';
   const { ok, failedFiles, times } = await run(t, waits, 60_000);
