@@ -77,7 +77,10 @@ test.serial("a run fails if its fault did not happen, or if a command is missing
     settings: new Map(),
   };
   const variant = { label: "", nodes: 4, set: [] };
-  await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload: demoOf(1) }, session);
+  // From rules 4 on, validators report their clocks after the first entries, so the cluster would not be idle yet.
+  const workload = { ...demoOf(1), rules: 3 };
+  await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload }, session);
+  t.like(await faulty.cluster.statuses(), Array(4).fill({ rules: 3 }));
   const { begin, audit } = await faulty.prepareRun();
   // Without load, the leader sends no batch that a relay could change.
   await t.throwsAsync((await begin()).end(), { message: /^the fault did not happen/ });
