@@ -10,6 +10,8 @@ export type Clocks = {
   readonly read: (node: SimNode) => { readonly time: number; readonly now: number };
   /** The clock that is wrong now, by how much, and the node's life when it slipped. */
   slip: { readonly node: SimNode; readonly ms: number; readonly life: number } | undefined;
+  /** For each node, its last life that began with a clock a year ahead. */
+  readonly startedAhead: Map<SimNode, number>;
 };
 
 const startTime = 1_800_000_000_000;
@@ -21,7 +23,7 @@ export function rightClocks(now: Schedule["now"]): Clocks {
     time: time() + (clocks.slip?.node === node ? clocks.slip.ms : 0),
     now: now(),
   });
-  const clocks: Clocks = { time, read, slip: undefined };
+  const clocks: Clocks = { time, read, slip: undefined, startedAhead: new Map() };
   return clocks;
 }
 
@@ -43,6 +45,7 @@ export function planSlips({ options: { slipEveryMs, faultMs }, schedule, choose,
     clocks.slip = { node, ms: choose.pick([40_000, yearMs, 20_000, -15_000]), life: node.life };
     tell(node, `its clock slips by ${clocks.slip.ms} ms`);
     schedule.at(Math.min(schedule.now() + pause(), faultMs), () => {
+      if (clocks.slip?.ms === yearMs && clocks.slip.life !== node.life) clocks.startedAhead.set(node, node.life);
       clocks.slip = undefined;
       tell(node, "its clock is corrected");
       schedule.after(pause(), slip);

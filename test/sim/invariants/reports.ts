@@ -78,9 +78,11 @@ export function jumpsHeldBack(): Invariant {
   const name = "JumpsHeldBack";
   return {
     name,
-    onReport: ({ clocks: { slip, time } }, node, payload) => {
+    onReport: ({ clocks: { slip, time, startedAhead } }, node, payload) => {
       const machine = node.actors?.machine;
       if (slip?.node !== node || slip.life !== node.life || machine === undefined) return;
+      // A node measures jumps from the clock of its start, so a return to that clock is no jump to it.
+      if (startedAhead.get(node) === node.life) return;
       const known = Math.max(time(), machine.now(), machine.reported(node.id).time);
       if ((clockIn(payload)?.time ?? 0) > known + yearMs / 2)
         broken(name, `node ${node.id} reports a clock that has jumped`);
