@@ -6,10 +6,19 @@ const yardstickMs = 80;
 
 /** Processor time of this thread; other processes and V8's helper threads do not count. */
 export function processorMs(run: () => void): number {
-  const before = process.threadCpuUsage();
+  const before = threadMicros();
   run();
-  const { user, system } = process.threadCpuUsage(before);
-  return (user + system) / 1000;
+  return (threadMicros() - before) / 1000;
+}
+
+/**
+ * Linux updates a thread's time only every few milliseconds, so a loop that keeps step with those ticks would charge one of its parts
+ * for another. Asking for the time of the whole process updates the calling thread's time at once.
+ */
+function threadMicros(): number {
+  process.cpuUsage();
+  const { user, system } = process.threadCpuUsage();
+  return user + system;
 }
 
 /** The median of an odd number of measurements. All of them are taken, whatever the first ones show. */

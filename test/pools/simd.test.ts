@@ -10,7 +10,7 @@ import { generateKeyPair } from "../../pools/public-key.ts";
 import { numbersPerCheck } from "../../pools/signature-batch.ts";
 import { createSimdEngine } from "../../pools/simd.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
-import { medianOf } from "../processor-time.ts";
+import { medianOf, processorMs } from "../processor-time.ts";
 import { cases } from "../search-size.ts";
 import { batchOf, type OneCheck, oneByOne, together } from "./batch-of.ts";
 import { drawnHints } from "./drawn-hints.ts";
@@ -276,21 +276,15 @@ test("garbage costs at most three times what honest signatures do, each: the fir
   const honestBatch = batchOf(Array.from({ length: 256 }, (_, number) => honest(number)));
   const garbage = batchOf(Array.from({ length: 256 }, (_, number) => wrong(number)));
   const valid = new Uint8Array(256);
-  // Of this thread's processor time, since the machine has other work; its clock ticks in milliseconds, so that only sums tell.
-  const micros = (batch: typeof garbage): number => {
-    const start = process.threadCpuUsage();
-    engine.many?.verify(batch, 0, 256, valid);
-    const { user, system } = process.threadCpuUsage(start);
-    return user + system;
-  };
+  const msOf = (batch: typeof garbage): number => processorMs(() => engine.many?.verify(batch, 0, 256, valid));
   const ratio = medianOf(5, () => {
     const sums = { honest: 0, first: 0, next: 0 };
     for (let round = 0; round < 20; round++) {
       // The first honest one only makes blocks long again.
-      micros(honestBatch);
-      sums.honest += micros(honestBatch);
-      sums.first += micros(garbage);
-      sums.next += micros(garbage);
+      msOf(honestBatch);
+      sums.honest += msOf(honestBatch);
+      sums.first += msOf(garbage);
+      sums.next += msOf(garbage);
       t.false(valid.includes(1));
     }
     return Math.max(sums.first, sums.next) / sums.honest;
