@@ -15,7 +15,7 @@ export function processorMs(run: () => void): number {
  * Linux updates a thread's time only every few milliseconds, so a loop that keeps step with those ticks would charge one of its parts
  * for another. Asking for the time of the whole process updates the calling thread's time at once.
  */
-function threadMicros(): number {
+export function threadMicros(): number {
   process.cpuUsage();
   const { user, system } = process.threadCpuUsage();
   return user + system;

@@ -13,6 +13,7 @@ import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { echoMachine, idleIo } from "../actors/echo-machine.ts";
+import { threadMicros } from "../processor-time.ts";
 import { makeCluster } from "./cluster-processes.ts";
 
 const batchCommands = 2_000;
@@ -54,10 +55,10 @@ function measureApplier(name: string, apply: (payload: Uint8Array) => Uint8Array
     for (const { state, times } of turn % 2 === 0 ? sides : sides.toReversed()) {
       const first = (state.appliedIndex + 1) as LogIndex;
       const entries = batchOf(Array.from({ length: batchCommands }, payload), first);
-      const before = process.threadCpuUsage();
+      const before = threadMicros();
       receive(state, { kind: "apply", segments: [{ first, entries, hashes: entries.leaves }], tell: true });
-      const { user, system } = process.threadCpuUsage(before);
-      if (turn >= turns / 10) times.push((user + system) / batchCommands);
+      const micros = threadMicros() - before;
+      if (turn >= turns / 10) times.push(micros / batchCommands);
       // The hashing thread must not take a processor from the next side.
       if (state.tree !== undefined) recentRoot(state.tree, state.appliedIndex);
     }

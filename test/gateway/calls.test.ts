@@ -26,7 +26,7 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
-import { median } from "../processor-time.ts";
+import { median, processorMs, threadMicros } from "../processor-time.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { bankOf } from "./bank.ts";
 
@@ -348,10 +348,10 @@ test.serial("a gateway that cannot start with its new key says why, and tries un
 
 /** The most processor time of this thread between two turns of its event loop, in milliseconds. */
 async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
-  let [longest, last] = [0, process.threadCpuUsage()];
+  let [longest, last] = [0, threadMicros()];
   const look = (): void => {
-    const { user: own, system } = process.threadCpuUsage(last);
-    [longest, last] = [Math.max(longest, (own + system) / 1000), process.threadCpuUsage()];
+    const now = threadMicros();
+    [longest, last] = [Math.max(longest, (now - last) / 1000), now];
   };
   const ticker = setInterval(look, 1);
   await work().finally(() => clearInterval(ticker));
@@ -363,10 +363,7 @@ const yardstick = JSON.stringify(Array.from({ length: 20_000 }, (_, i) => ({ n: 
 
 /** How much slower this machine is right now than one on which parsing `yardstick` takes 17 ms; at least 1. */
 function slowness(): number {
-  const before = process.threadCpuUsage();
-  JSON.parse(yardstick);
-  const { user: own, system } = process.threadCpuUsage(before);
-  return Math.max(1, (own + system) / 17_000);
+  return Math.max(1, processorMs(() => JSON.parse(yardstick)) / 17);
 }
 
 test.serial("a text that takes too long to check is declined, and validators answer it on request", async (t) => {

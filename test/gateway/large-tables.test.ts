@@ -2,6 +2,7 @@ import test from "ava";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
+import { threadMicros } from "../processor-time.ts";
 import { keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
 
 /** `JUNO_ROWS=1000000` is the long form. */
@@ -20,11 +21,10 @@ function ledgerWith(count: number): (place: number) => Promise<number> {
   openRows.max = 0;
   return async (place) => {
     while (openRows.count > 0) openRows.trim();
-    const before = process.threadCpuUsage();
+    const before = threadMicros();
     const page = accepted(await readPage(found, { key: [Math.floor((place * count) / 100)], limit: 100 }, () => 0));
     if (page.rows.length !== 100) throw new Error(`a page of ${page.rows.length} rows`);
-    const { user, system } = process.threadCpuUsage(before);
-    return (user + system) / 1000;
+    return (threadMicros() - before) / 1000;
   };
 }
 

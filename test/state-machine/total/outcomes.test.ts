@@ -1,6 +1,7 @@
 /** Commands and queries at the edges of the state machine have an outcome, which is the same on every node. */
 import test from "ava";
 import { unansweredText } from "../../../state-machine/state-machine.ts";
+import { threadMicros } from "../../processor-time.ts";
 import { apply, ask, call, clock, many, publish, restore, sent, startHost } from "./host.ts";
 import { chains, rowTypes, store } from "./random-log.ts";
 
@@ -87,10 +88,9 @@ test("a query that is checked alone has the answer of one that is checked with i
       "let g : (Nat) -> Nat = (x) => f1(x)\n  g(n)",
     ];
     const askAll = (ending: string): { readonly answers: readonly string[]; readonly microseconds: number } => {
-      const start = process.threadCpuUsage();
+      const start = threadMicros();
       const answers = values.map((value) => ask(host, "a", `let n = 2\n  ${value}${ending}`));
-      const { user, system } = process.threadCpuUsage(start);
-      return { answers, microseconds: user + system };
+      return { answers, microseconds: threadMicros() - start };
     };
     const [whole, alone] = [askAll("\nfn more () -> Nat = 1"), askAll("")];
     t.notRegex(whole.answers.join(), /Error/);

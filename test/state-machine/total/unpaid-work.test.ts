@@ -7,6 +7,7 @@ import { weight } from "../../../hopper/run/compare.ts";
 import { execute } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
+import { threadMicros } from "../../processor-time.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { apply, ask, call, type Host, publish, restore, startHost, withGas } from "./host.ts";
 import { sharedValueLog, uses } from "./shared-values.ts";
@@ -111,10 +112,9 @@ test("long numbers that share their lowest bits take no longer than others", (t)
   const timeOf = (length: number, factor: bigint): number => {
     const items = Array.from({ length }, (_, i) => BigInt(i + 1) * factor);
     const times = [1, 2, 3].map(() => {
-      const start = process.threadCpuUsage();
+      const start = threadMicros();
       t.is(execute(machine, "a", "look", [{ items }], circumstances).failure, undefined);
-      const { user, system } = process.threadCpuUsage(start);
-      return user + system;
+      return threadMicros() - start;
     });
     return Math.min(...times);
   };
