@@ -1,12 +1,8 @@
-import { availableParallelism, constants, getPriority, setPriority, tmpdir, userInfo } from "node:os";
+import { availableParallelism, tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { entryFiles } from "./test/together/groups.ts";
 import { byStart, selectionOfRun } from "./test/together/selection.ts";
-
-// Gateways up to version 0.10 lower their own priority. Tests run one step above it: they cannot starve those gateways, and can still see
-// that a newer one keeps its priority.
-setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL - 1));
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 

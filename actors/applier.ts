@@ -6,7 +6,7 @@
  * Out   `results` to sender, for many clients together, and `repeatsEnd` after large repeated ones; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress, and `missed` for a checkpoint
  * Owns  the state machine, request windows, results, queries, checkpoints, the right edge of the outcome tree
- * Rule  docs/internals/requests.md, Clients, Validators as clients
+ * Rule  docs/internals/requests.md, Clients
  */
 
 import type { Measured } from "../consensus/catch-up/manifest-request.ts";
@@ -19,7 +19,7 @@ import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, alignCheckpoints, createCheckpoints } from "./applier/checkpoints.ts";
 import { collectAnswers } from "./applier/collect-answers.ts";
-import { createComparisons, disagreementOf } from "./applier/disagreement.ts";
+import { createComparisons, disagreementOf, mayAnswer } from "./applier/disagreement.ts";
 import { compare, createPace, encode, encodeWait, endTurn } from "./applier/encode-state.ts";
 import { expiryDefault } from "./applier/expire-results.ts";
 import {
@@ -165,6 +165,8 @@ function reportMissed({ checkpoints, io }: State): Post[] {
 }
 
 function answer(state: State): Post[] {
+  if (disagreementOf(state.comparisons) !== undefined)
+    for (const [client, results] of state.owed) if (!mayAnswer(state.comparisons, client)) dropAnswers(results);
   const posts = collectAnswers(state.owed, state.io.isSenderNear).map(
     (answers): Post => ({ to: "sender", mail: { kind: "results", ...answers } }),
   );

@@ -5,7 +5,7 @@
  *       `certificate` from receiver; `configured` from receiver and sender
  * Out   `replicated`, `committed`, `configured` to consensus; `certified` to receiver; `write` of evidence to log
  * Owns  the votes on each point above the commit index
- * Rule  docs/internals/replication.md, Certify, Commit
+ * Rule  docs/internals/consensus.md, Certify, Commit
  */
 import {
   type Counted,

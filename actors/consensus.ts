@@ -5,9 +5,9 @@
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker; `missed` from applier
  * Out   `write`, `serve`, `applyStored` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
- *       receiver; `credit`, `term`, `gathering` to receiver; `configured` to receiver and sender
+ *       receiver; `credit`, `term`, `gathering`, `partsRules` to receiver; `configured` to receiver and sender
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
- * Rule  docs/internals/consensus.md, and the pages that it lists under Rules
+ * Rule  docs/internals/consensus.md, and the pages that it lists
  */
 
 import type { Missed } from "../consensus/catch-up/manifest-request.ts";
@@ -18,6 +18,7 @@ import { enterNext } from "../consensus/next-core.ts";
 import { heldCounterOf, isGathering, workBoundOf } from "../consensus/pacing/batching.ts";
 import { declareWork, restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import { tickMsOf } from "../consensus/pacing/round-work.ts";
+import { partsWaitTicks, readersOfParts } from "../consensus/parts.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
 import { type Forgotten, forgottenIn } from "../consensus/rolled-back.ts";
@@ -27,6 +28,7 @@ import {
   commitIndexOf,
   createState,
   leaderOf,
+  nothingMore,
 } from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
 import { lastIndex } from "../consensus/tail.ts";
@@ -94,6 +96,8 @@ export type State = {
   reported: { readonly term: Term; readonly leader: NodeId | undefined };
   /** Whether the receiver lets commands wait unchecked. */
   isReceiverGathering: boolean;
+  /** Those from which the last `partsRules` mail was made. */
+  reportedGreetings: Core["greetings"] | undefined;
 };
 
 export function start(config: Config, io: Io): State {
@@ -108,6 +112,7 @@ export function start(config: Config, io: Io): State {
     handOvers: [],
     reported: noLeader,
     isReceiverGathering: false,
+    reportedGreetings: undefined,
   };
 }
 
@@ -150,7 +155,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   // A leader's receiver begins to gather by itself when it passes commands on.
   if (mail.kind === "commands" && state.core.role.kind === "leader") state.isReceiverGathering = true;
   for (const effect of step(state.core, mail)) carryOut(state, effect, posts);
-  posts.push(...reportTerm(state), ...reportGathering(state));
+  posts.push(...reportParts(state), ...reportTerm(state), ...reportGathering(state));
   if (mail.kind === "tick") posts.push(...toLog(releaseLate(state.held)));
   return posts;
 }
@@ -182,6 +187,14 @@ function reportTerm(state: State): readonly Post[] {
     { to: "receiver", mail: { kind: "term", term, leader } },
     { to: "sender", mail: { kind: "leader", leader } },
   ];
+}
+
+function reportParts(state: State): readonly Post[] {
+  const { core } = state;
+  if (state.reportedGreetings === core.greetings) return [];
+  state.reportedGreetings = core.greetings;
+  const waitMs = partsWaitTicks(core) * tickMsOf(core.config);
+  return [{ to: "receiver", mail: { kind: "partsRules", waitMs, readers: readersOfParts(core) } }];
 }
 
 /** Once checked commands wait, the next batch is cut without notice, so the receiver must not keep others back. */
@@ -276,6 +289,7 @@ export function describe(state: State): object {
     logHash: Buffer.from(core.tail.baseHash).toString("hex"),
     lock: core.lock === undefined ? null : { term: core.lock.term, index: core.lock.index },
     waiting: core.pool.waitingCount,
+    isAbstaining: core.acknowledged === nothingMore,
     configurationIndex: core.configuration.index,
     readOnly: core.configuration.readOnly,
     rules: core.configuration.rules,

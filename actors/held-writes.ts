@@ -2,6 +2,9 @@
  * Commit certificates that wait to share the sync of a later write: no message of this node depends on them, and other
  * nodes have them too. Of certificates that are close together, only the newest is written. The reader serves only what is on the disk, so
  * a certificate does not wait while a client waits for it.
+ *
+ * Gain: with one client, a simulated node syncs twice for a command instead of three times. Test:
+ * test/actors/consensus.test.ts
  */
 import type { Effect } from "../consensus/protocol.ts";
 

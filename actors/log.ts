@@ -94,7 +94,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
 function slicesOf(segment: Segment, { priceOf }: Io): Segment[] {
   const { first, entries } = segment;
   const slices: Segment[] = [];
-  for (let row = 0; row < entries.count; ) {
+  for (let row = 0; row < entries.count;) {
     const from = row;
     const end = Math.min(from + sliceEntriesMax, entries.count);
     for (let work = 0; row < end && work < sliceWorkMax; row++) work += priceOf?.(payloadAt(entries, row)) ?? 0;

@@ -4,7 +4,7 @@
  * In    `request` from the receiver's host, with a valid signature; `later` from its own
  * Out   frames for the connections that brought the requests
  * Owns  a read-only connection to the store, and the files of snapshots and archives
- * Rule  docs/internals/flow-control.md, Readers: neither votes nor the log's writes wait for them
+ * Rule  docs/internals/requests.md, Readers: neither votes nor the log's writes wait for them
  *
  * It keeps the newest request of each client and kind, so the number of members bounds its memory. It answers one at a time.
  */

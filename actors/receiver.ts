@@ -2,10 +2,10 @@
  * Receiver: gets frames from the listeners, has them verified, and passes on the valid messages.
  *
  * In    `frame`, `run`, `closed`, `later`, `drained` from its host; `verdict` from the verifier; `credit`, `committedUpTo`,
- *       `term`, `gathering` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
- * Out   votes to commit tracker, queries and `timeWanted` to applier, all other verified messages to consensus
+ *       `term`, `gathering`, `partsRules` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
+ * Out   votes to commit tracker, queries and `timeWanted` to applier, `pass` to sender, all other verified messages to consensus
  * Owns  listening sockets, lanes, accounts, the owner of each connection
- * Rule  docs/internals/flow-control.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
+ * Rule  docs/internals/requests.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
  *       votes
  *
  * There are three lanes: votes, appends and commands. A lane has few batches at the verifier; meanwhile the next
@@ -17,7 +17,8 @@
  *   1. frames.ts         takes it from the host, and drives steps 2 to 4; command-run.ts is a shortcut for a row of single commands
  *   2. gate.ts           charges its sender (accounts.ts), and decides by its head whether the rest is decoded
  *   3. admission.ts      decodes it, and lists the signatures to check
- *   4. peer-entrance.ts  drops a peer's useless messages; the others wait in peer-lane.ts, and all commands in command-lane.ts
+ *   4. peer-entrance.ts  drops a peer's useless messages; the others wait in peer-lane.ts, and all commands in command-lane.ts.
+ *                        A large AE comes in parts, which parts.ts collects first
  *   5. start-batches.ts  takes batches from the lanes, which verification.ts packs for the verifier; a few votes go to check-here.ts
  *   6. release.ts        gets the verdict, and mails the valid messages to the other actors; time-gate.ts may hold commands back
  */
@@ -43,11 +44,19 @@ import type { Entrance } from "./receiver/admission.ts";
 import { connectionsOf, createClientConnections, forgetConnection } from "./receiver/client-connections.ts";
 import { createCommandLane, dropCommandsFrom, onIncome, returnRoom } from "./receiver/command-lane.ts";
 import { receiveRun } from "./receiver/command-run.ts";
-import { receiveFrame } from "./receiver/frames.ts";
+import { enterAppends, receiveFrame } from "./receiver/frames.ts";
 import { membersOf } from "./receiver/members.ts";
 import { createKnownVotes, forgetCommitted } from "./receiver/needless-votes.ts";
 import { aheadNews, greetingNews, hintsNews, modeNews, reachNews } from "./receiver/news.ts";
 import { createOpenQueries, removeOpen } from "./receiver/open-queries.ts";
+import {
+  createParts,
+  onPartsCommitted,
+  onPartsConfigured,
+  onPartsTerm,
+  passParts,
+  passPartsTime,
+} from "./receiver/parts.ts";
 import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
 import { createPeerLane } from "./receiver/peer-lane.ts";
 import { createPeers, leave } from "./receiver/peers.ts";
@@ -85,6 +94,8 @@ export type Mail =
   | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined }
   /** While this is on, the leader cuts no small batch, so commands may wait unchecked. */
   | { readonly kind: "gathering"; readonly isOn: boolean }
+  /** How long a batch waits for its parts, and which peers may get parts. */
+  | { readonly kind: "partsRules"; readonly waitMs: number; readonly readers: readonly NodeId[] }
   /** Q votes on this point are counted: further ones are not needed. */
   | { readonly kind: "certified"; readonly of: VoteKind; readonly term: Term; readonly index: LogIndex }
   /** A query of this client was answered or dropped. */
@@ -116,6 +127,7 @@ export function start(config: Config, io: Io): State {
     votes: createKnownVotes(config.members.quorum, config.commitIndex),
     queries: createOpenQueries(),
     timeGate: createTimeGate(),
+    parts: createParts(),
     spare: [],
     isTimed: false,
   };
@@ -146,10 +158,13 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "credit":
       returnRoom(state.lanes.commands, mail.room);
       break;
-    case "committedUpTo":
-      payForCommit(state.accounts, Math.max(0, mail.index - state.votes.committedUpTo), mail.bytes);
+    case "committedUpTo": {
+      const entries = Math.max(0, mail.index - state.votes.committedUpTo);
+      payForCommit(state.accounts, entries, mail.bytes);
       forgetCommitted(state.votes, mail.index);
-      return [];
+      onPartsCommitted(state, entries, mail.bytes);
+      return passParts(state);
+    }
     case "charge":
       for (const [id, cost, waste = 0] of mail.charges) {
         const account = accountOf(state.accounts, id);
@@ -161,7 +176,12 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       state.votes.term = mail.term;
       state.votes.leader = mail.leader;
       state.lanes.commands.isGathering = false;
-      return startBatches(state);
+      onPartsTerm(state);
+      return [...passParts(state), ...startBatches(state)];
+    case "partsRules":
+      state.parts.waitMs = mail.waitMs;
+      state.parts.readers = mail.readers;
+      return [];
     case "gathering":
       state.lanes.commands.isGathering = mail.isOn;
       break;
@@ -170,6 +190,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       payForTime(state.accounts, mail.passedMs, state.peers.others);
       onIncome(state.lanes.commands);
       onInterval(state, mail.passedMs);
+      passPartsTime(state, mail.passedMs);
+      enterAppends(state);
       break;
     case "certified":
       state.votes.certified[mail.of] = { term: mail.term, index: mail.index };
@@ -193,6 +215,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return unreachable(mail);
   }
   return [
+    ...passParts(state),
     ...hintsNews(state),
     ...greetingNews(state),
     ...aheadNews(state),
@@ -215,6 +238,7 @@ function enterConfiguration(state: State, configured: Configured): readonly Post
   state.members = membersOf(hash, checks, configured);
   disownOldKeys(state, clients);
   dropHeld(state);
+  onPartsConfigured(state);
   state.lanes.commands.isGathering = false;
   const { quorum, validators } = state.members;
   state.votes = createKnownVotes(quorum, configured.origin.index);

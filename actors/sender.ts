@@ -2,7 +2,7 @@
  * Sender: signs this node's messages and sends them.
  *
  * In    `send` and `configured` from consensus and, once durable, from log; `leader` from consensus; `results`,
- *       `repeatsEnd`, `queryResponse` from applier; `hints`, `answerMode` from receiver
+ *       `repeatsEnd`, `queryResponse` from applier; `hints`, `answerMode`, `pass` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections; `repeatsSigned` to applier
  * Owns  the signing key, the outgoing links
@@ -10,6 +10,7 @@
  */
 
 import type { Outgoing, Recipients } from "../consensus/protocol.ts";
+import { interpolate } from "../pools/erasure-code.ts";
 import { encodeTrailer } from "../wire/answer-trailer.ts";
 import { type AnswerMode, buildTree, busyAnswersMin } from "../wire/answer-tree.ts";
 import type { Hash } from "../wire/chain.ts";
@@ -19,6 +20,7 @@ import { commandAt, commandBytes, type Entries, sliceEntries } from "../wire/ent
 import { encodeEnvelope, encodeSigned, sealInPlace, type Unsealed } from "../wire/envelope.ts";
 import { withHints } from "../wire/hints.ts";
 import { entriesBytesMax, frameBytesMax } from "../wire/limits.ts";
+import { cutFrame, encodeHolders, partsNeeded, provePieces } from "../wire/parts.ts";
 import { responseToSeal } from "../wire/results.ts";
 import { shortResults } from "../wire/short-answers.ts";
 import { digestInput, signatureInput } from "../wire/signature-input.ts";
@@ -29,7 +31,9 @@ import type {
   Configuration,
   Digest,
   Entry,
+  LogIndex,
   NodeId,
+  Part,
   QueryResponse,
   Signature,
   Term,
@@ -52,6 +56,8 @@ export type Mail =
   | { readonly kind: "send"; readonly message: Outgoing }
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
+  /** From receiver: this node's part of a batch, which the leader has signed. */
+  | { readonly kind: "pass"; readonly to: readonly NodeId[]; readonly frame: Uint8Array }
   /** From receiver: which answers a client wants. */
   | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode; readonly isShort?: true }
   /** From consensus: the leader that this node follows or is. */
@@ -115,6 +121,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "hints":
       if (mail.wanted) state.hinted.add(mail.node);
       else state.hinted.delete(mail.node);
+      return [];
+    case "pass":
+      tally(state.counters, "parts passed on");
+      for (const node of mail.to) state.io.transmit(node, mail.frame);
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
@@ -219,8 +229,36 @@ function sendOut(state: State, message: Outgoing): Post[] {
     return [];
   }
   const hinted = hintedFrame(state, message, frame);
-  for (const node of recipients(state, message.to)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame);
+  if (message.kind === "append" && message.entries) tally(state.counters, "bytes of batches", hinted.length);
+  const holders = message.kind === "append" ? sendParts(state, message, hinted) : [];
+  for (const node of recipients(state, message.to)) {
+    if (!holders.includes(node)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame);
+  }
   return includesSelf(state, message.to) ? ownVote(body, signature) : [];
+}
+
+/** Sends each holder its part of an AE's frame, and returns the holders. */
+function sendParts(state: State, message: Extract<Outgoing, { kind: "append" }>, frame: Uint8Array): readonly NodeId[] {
+  const { header, entries, holders } = message;
+  if (holders === undefined || entries === undefined) return [];
+  const { config, validators } = state;
+  const pieces = cutFrame(interpolate, frame, partsNeeded(validators.length), holders.length);
+  const { root, parts } = provePieces(config.hash, pieces);
+  const value: Part = {
+    term: header.term,
+    leader: config.self,
+    lastIndex: (header.prevIndex + entries.count) as LogIndex,
+    frameBytes: frame.length,
+    holders: encodeHolders(validators, holders),
+    root,
+  };
+  tally(state.counters, "part");
+  const signed = seal(state, "part", encodeSigned(state.id, config.self, { $case: "part", value })).frame;
+  for (const [position, part] of parts.entries()) {
+    const holder = holders[position];
+    if (holder !== undefined) state.io.transmit(holder, withHints(signed, part));
+  }
+  return holders;
 }
 
 /** The frame with the hints of its commands, if there are any and somebody wants them. */

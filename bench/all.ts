@@ -1,16 +1,16 @@
 /** `juno bench all`: every figure of docs/performance.md into one folder. */
 
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
-import { againstBenchmark } from "./against.ts";
+import { againstBenchmark, comparisonFlags } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
-import { type CoresFlags, coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { isPossibleHere } from "./faults/fault-kinds.ts";
 import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
-import { type PartName, partNames, publishedParts } from "./harness/flags.ts";
+import { type PartName, publishedParts } from "./harness/flags.ts";
 import { packageRoot } from "./harness/installation.ts";
 import { floodSeconds } from "./harness/measure-flood.ts";
 import { readNodeSettings } from "./harness/node-settings.ts";
@@ -18,13 +18,11 @@ import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./har
 import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
-import { hostsBenchmark } from "./hosts.ts";
+import { hostSizesBenchmark, hostsBenchmark } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
-import { publishedFolder } from "./report/write-pages.ts";
-import { scalingBenchmark } from "./scaling.ts";
 import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
@@ -39,32 +37,9 @@ const speedUpSeconds = 12;
 /** `recovery` covers a leader that only stops. */
 const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
 
-/** The pool starts new processes for each slice, so measuring it as long as the nodes would take four minutes more. */
-const coresWithShortPool: Benchmark<CoresFlags> = {
-  ...coresBenchmark,
-  measure: async (flags, session) => {
-    const nodes = await coresBenchmark.measure({ ...flags, only: ["validator", "cluster"] }, session);
-    const poolSeconds = flags.quick ? 1 : seconds;
-    // An interrupted run keeps the settings of the nodes.
-    const pool = await coresBenchmark.measure(
-      { ...flags, only: ["pool"], seconds: poolSeconds },
-      { ...session, plan: () => undefined },
-    );
-    if (nodes === undefined || pool === undefined) return undefined;
-    return {
-      ...nodes,
-      settings: { ...nodes.settings, only: ["validator", "cluster", "pool"], poolSeconds },
-      rows: [...nodes.rows, ...pool.rows],
-      notes: [...new Set([...nodes.notes, ...pool.notes])],
-    };
-  },
-};
-
-/** The parts that run without `--only`. The pages do not show `cores`, but users' scripts read its file. */
-export function defaultParts(out: string | undefined, against: string | undefined): readonly PartName[] {
-  const isForPages = out !== undefined && resolve(out) === resolve(publishedFolder);
-  const measured = partNames.filter((name) => publishedParts.includes(name) || (name === "cores" && !isForPages));
-  return against === undefined ? measured : [...measured, "against"];
+/** The parts that run without `--only`. */
+export function defaultParts(against: string | undefined): readonly PartName[] {
+  return against === undefined ? publishedParts : [...publishedParts, "against"];
 }
 
 /** False if the settings need a process for each node. */
@@ -78,7 +53,7 @@ export function mayShareProcesses(set: readonly string[], env: Context["process"
 }
 
 export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
-  const chosen: readonly PartName[] = only ?? defaultParts(flags.out, against);
+  const chosen: readonly PartName[] = only ?? defaultParts(against);
   const parts = partsOf(
     context,
     { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) },
@@ -124,9 +99,9 @@ function partsOf(
   const onFour = { ...common, nodes: 4 };
   // The demo warms a cluster up in a third of the time. `peers` measures std/money.
   const demo = { ...common, workload: "demo" };
-  const inSpread = [
-    ...(common.set ?? []).filter((text) => !text.startsWith("threads.layout=")),
-    "threads.layout=spread",
+  const setting = (key: string, value: string): string[] => [
+    ...(common.set ?? []).filter((text) => !text.startsWith(`${key}=`)),
+    `${key}=${value}`,
   ];
   const timed = { seconds: floodSeconds, runs };
   // 64 processes need too much memory.
@@ -136,13 +111,18 @@ function partsOf(
   return {
     peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
     check: part(checkBenchmark, common, { commands: 4000 }),
-    against:
-      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
-    hosts: part(hostsBenchmark, { ...demo, nodes: 4 }, { seconds, runs }),
-    cores: part(coresWithShortPool, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
+    against: against === undefined ? async () => true : part(againstBenchmark, comparisonFlags(onFour, against)),
+    hosts: part(hostsBenchmark, { ...demo, nodes: [4] }, { seconds, runs }),
+    "host-sizes": part(
+      hostSizesBenchmark,
+      // With shorter timeouts, the copies of late commands take much of each link.
+      { ...demo, nodes: [4, 7, 10, 16], set: setting("consensus.timeoutScale", "4") },
+      { seconds: floodSeconds, runs, warmUp: 12 },
+    ),
+    cores: part(coresBenchmark, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
     spread: part(
       spreadBenchmark,
-      { ...demo, nodes: 4, only: ["validator", "pool"], set: inSpread },
+      { ...demo, nodes: 4, only: ["validator", "pool"], set: setting("threads.layout", "spread") },
       { seconds: speedUpSeconds },
     ),
     throughput: mayShare
@@ -180,6 +160,5 @@ function partsOf(
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
     gas: part(gasBenchmark, common, { runs: 3 }),
-    scaling: part(scalingBenchmark, { ...common, check: false }, { runs: 1 }),
   };
 }

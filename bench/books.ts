@@ -12,6 +12,7 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { createKnownModules, resolveCall } from "../client/contracts/known-modules.ts";
 import { openClient } from "../client/open-client.ts";
 import { showOutcome } from "../client/shown-outcome.ts";
+import { readTokenFile } from "../cluster/http/guards.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { type Books, type NewPosting, postingCall } from "../sdk/books.ts";
 import { showAmount } from "../sdk/decimals.ts";
@@ -189,7 +190,8 @@ export async function benchBooks(this: Context, flags: BooksBenchFlags): Promise
     );
     const command = [process.execPath, junoEntry(), "gateway", "--config", layout.gateway];
     cleaning.adopt(spawnLogged(command, join(layout.dir, "gateway.log")), endChild);
-    const { books } = openLedger(mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway.listen);
+    const { listen, tokenFile } = mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway;
+    const { books } = openLedger(listen, tokenFile === undefined ? {} : { token: mustHave(readTokenFile(tokenFile)) });
     try {
       await untilAnswered(books.list, signal);
       const holds = await measure({ dir: layout.dir, books, signal }, flags, (line) =>

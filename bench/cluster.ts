@@ -199,12 +199,7 @@ async function measurePlan(
   const tried: number[] = [];
   if (steady)
     for (let run = 1; run <= steady.runs; run++)
-      await measureWay(
-        { via: "library", target, p99MsMax },
-        { ...steady, run, tried },
-        { rows, samples, label: "" },
-        session,
-      );
+      await measureWay({ via: "library", target, p99MsMax }, { ...steady, run, tried }, { rows, samples }, session);
   else await measureFromOutside(driver, sizes, session, (run) => session.say(`run ${run} of ${sizes.runs}`), rows);
   const notes = [
     "processor, cores and version are those of the clients' machine.",

@@ -7,7 +7,8 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../config/settings/matches-schema.ts";
 import { plural } from "../wire/plural.ts";
 import type { Checked } from "../wire/types.ts";
-import { commitText, placementOf } from "./harness/setup.ts";
+import { commitText } from "./harness/setup.ts";
+import { convertRunFile } from "./report/convert-run-file.ts";
 import { factsOf, warningsOf } from "./report/findings.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";
@@ -82,7 +83,7 @@ export function readRun(path: string): Checked<RunFile> {
     const document: unknown = JSON.parse(readFileSync(file, "utf8"));
     if (!matchesSchema(schema, document)) return { ok: false, reason: `${file}: not a run file of juno bench` };
     // The schema checks all that the comparison reads.
-    return { ok: true, value: document as unknown as RunFile };
+    return { ok: true, value: convertRunFile(document as unknown as RunFile) };
   } catch (error) {
     return { ok: false, reason: `${path}: ${error instanceof Error ? error.message : String(error)}` };
   }
@@ -155,7 +156,7 @@ function comparedFactsOf(run: RunFile): Record<string, string | undefined> {
   const { set = [], flags: _, ...settings } = run.settings;
   return Object.fromEntries([
     ...sameNeeded.map((fact) => [fact, String(run.setup[fact])]),
-    ["placed", placementOf(run.setup)],
+    ["placed", run.setup.placed],
     ...Object.entries(factsOf(run)),
     ...Object.entries(settings).map(([name, value]) => [`the setting ${name}`, String(value)]),
     ...[set].flat().map((text) => `the setting ${text}`.split("=")),

@@ -22,9 +22,10 @@ import { barPanel, type Panel, type Picture, picture, pointsOf, samplePoints, si
 import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { withSameNames } from "./report/same-names.ts";
-import { labelled, ofMetric, type Row, variantTitle } from "./report/series.ts";
+import { labelled, ofMetric, type Row } from "./report/series.ts";
 import { smoothRates } from "./report/smooth-rates.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
+import { type Traits, variantTitle } from "./report/traits.ts";
 
 export type FloodFlags = CommonFlags &
   WorkloadFlags &
@@ -67,9 +68,9 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
     variantsOf(flags, session),
   ];
   const entrants = variants.map((variant) => {
-    const { label, open, batch } = variant;
+    const { label, traits, open, batch } = variant;
     const row = (run: number, metric: string, unit: string, value: number) =>
-      rows.push({ series: label, xName: "", x: "", run, metric, unit, value });
+      rows.push({ series: label, traits, xName: "", x: "", run, metric, unit, value });
     const record = (figures: Observed, _: string, run: number, waits: readonly Figure[]): void => {
       row(run, "throughput", "commands/s", figures.commandsPerSecond);
       row(run, "latency p50", "ms", figures.p50Ms);
@@ -114,8 +115,8 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
   let before: Sample | undefined;
   for (const sample of samples) {
     const x = Math.round(sample.atMs);
-    const row = (metric: string, series: string, unit: string, value: number) =>
-      rows.push({ series, xName: "time (ms)", x, run, metric, unit, value });
+    const row = (metric: string, series: string, unit: string, value: number, traits?: Traits) =>
+      rows.push({ series, xName: "time (ms)", x, run, metric, unit, value, ...(traits && { traits }) });
     const { statuses } = sample;
     for (const name of Object.keys(statuses[0]?.mailboxes ?? {})) {
       const depths = statuses.map(({ mailboxes }) => mailboxes[name]?.depth ?? 0);
@@ -127,8 +128,10 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
     const seconds = (sample.atMs - (before?.atMs ?? 0)) / 1000;
     // Counted by the clients, as in the table: the log has no queries, and has the validators' reports.
     if (before !== undefined)
-      for (const kind of ["all", ...(isMixed ? requestKinds : [])] as const)
-        row("throughput", kind, "commands/s", answeredBetween(kind, before, sample) / seconds);
+      for (const kind of ["all", ...(isMixed ? requestKinds : [])] as const) {
+        const rate = answeredBetween(kind, before, sample) / seconds;
+        row("throughput", kind, "commands/s", rate, kind === "all" ? undefined : { kind });
+      }
     const leader = leaderAmong(statuses);
     const leaderBefore = before?.statuses.find(({ id }) => id === leader?.id);
     if (leader !== undefined && leaderBefore !== undefined) {
@@ -277,7 +280,7 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
     ...queues,
     marks: queues.marks.map((mark) => ({ ...mark, points: mark.points.filter(({ series }) => fullest.has(series)) })),
   };
-  const isMixed = of("throughput").some(({ series }) => series === "queries");
+  const isMixed = of("throughput").some(({ traits }) => traits?.kind === "queries");
   const hasQueries = isMixed || settings.workload === "balances";
   const throughput = panel(
     isMixed ? "Throughput (last run)" : "Throughput",

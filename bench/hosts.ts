@@ -4,17 +4,19 @@ import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
-import { demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
-import { measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
+import { at, demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { busiestMetric, limitMetric, measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
 import { namespacesObstacle } from "./links/network-namespace.ts";
-import { dotPanel, type Picture, picture } from "./report/charts.ts";
+import { dotPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric } from "./report/series.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 export type HostsFlags = CommonFlags &
   WorkloadFlags &
   ExtentFlags & {
-    readonly nodes: number;
+    readonly nodes?: readonly number[];
+    readonly down?: number;
+    readonly open?: number;
     readonly mbit?: number;
     readonly delay?: number;
   };
@@ -32,10 +34,16 @@ const quick = { alone: 3, runs: 1, accounts: 100 };
 
 export const hostsBenchmark: Benchmark<HostsFlags> = {
   name: "hosts",
-  headline: /^(rate|elections)$/,
+  headline: /^(rate|elections|limit|busiest)/,
   measure,
   pictures,
 };
+
+/** `juno bench all` saves its run over several sizes under this name. */
+export const hostSizesBenchmark: Benchmark<HostsFlags> = { ...hostsBenchmark, name: "host-sizes" };
+
+/** Enough for several large batches at once, whose parts then keep the links full. */
+const openBySize = 2048;
 
 async function measure(flags: HostsFlags, session: Session): Promise<Measured | undefined> {
   const obstacle = namespacesObstacle();
@@ -44,34 +52,43 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
     return undefined;
   }
   const { accounts, ...base } = flags.quick ? quick : full;
-  const { nodes, mbit, delay, runs = base.runs } = flags;
-  const sizes = { ...base, runs, ...extentsOf(flags).settings };
+  const { nodes: counts = [4], down = 0, mbit, delay, runs = base.runs } = flags;
+  const isBySize = counts.length > 1;
+  const open = flags.open ?? (isBySize ? openBySize : undefined);
+  const sizes = { ...base, runs, ...(open && { open }), ...extentsOf(flags).settings };
   const workload = workloadOf(
     flags.workload === "demo" ? flags : { ...flags, accounts: flags.accounts ?? Math.max(accounts, flags.keys ?? 0) },
   );
-  const workloads = flags.workload === undefined ? [demoOf(1), workload] : [workload];
-  const isChosen = mbit !== undefined || delay !== undefined;
+  const workloads = flags.workload === undefined ? [demoOf(1), ...(isBySize ? [] : [workload])] : [workload];
+  const isChosen = isBySize || mbit !== undefined || delay !== undefined;
+  const chosen = { mbit: mbit ?? (isBySize ? 10 : 1000), delayMs: delay ?? 0 };
   const rows = session.keptRows();
-  const jobs = (isChosen ? [{ mbit: mbit ?? 1000, delayMs: delay ?? 0 }] : networks).flatMap((network) =>
-    workloads.map((load) => ({
-      name: `${networkName(network)}, ${load.name}`,
-      nodes,
-      network,
-      workloads: [load],
-      sizes,
-    })),
+  const jobs = (isChosen ? [chosen] : networks).flatMap((network) =>
+    workloads.flatMap((load) =>
+      counts.map((nodes) => ({
+        name: `${isBySize ? `${nodes} nodes, ` : ""}${networkName(network)}, ${load.name}`,
+        nodes,
+        down,
+        isBySize,
+        network,
+        workloads: [load],
+        sizes,
+      })),
+    ),
   );
-  const settings = { ...settingsOf(workload), nodes, ...sizes };
+  const shape = isBySize ? { nodes: counts, ...chosen } : { nodes: at(counts, 0) };
+  const settings = { ...settingsOf(isBySize ? at(workloads, 0) : workload), ...shape, ...(down && { down }), ...sizes };
+  const xName = isBySize ? "nodes" : "links";
   session.plan(
     settings,
     jobs.reduce((sum, job) => sum + estimatedSeconds(turnsOf(job, session), session), 0),
   );
   // The terms of all workloads on one network add up.
-  const addTerms = (x: string, run: number, metric: string, count: number): void => {
+  const addTerms = (x: Row["x"], run: number, metric: string, count: number): void => {
     const place = rows.findIndex((row) => row.x === x && row.run === run && row.metric === metric);
     rows[place < 0 ? rows.length : place] = {
       series: "",
-      xName: "links",
+      xName,
       x,
       run,
       metric,
@@ -81,10 +98,10 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   };
   // A warm-up over a narrow link takes minutes, so each cluster has all its runs in a row.
   await inTurns(jobs, 1, session, async (job, run) => {
-    const x = networkName(job.network);
+    const x = isBySize ? job.nodes : networkName(job.network);
     session.say(`measuring ${job.name}`);
     const figures = await measureOnHosts(job, session);
-    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })));
+    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName, x })));
     addTerms(x, run, "elections", figures.elections);
     addTerms(x, run, "planned hand-overs", figures.handOvers);
   });
@@ -96,9 +113,41 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   return { settings, rows, samples: [], errors: [], notes };
 }
 
-function pictures({ setup, settings, summary }: RunFile): Picture[] {
+function sizePicture({ benchmark, setup, settings, summary }: RunFile): Picture {
+  const x = { title: "nodes", values: [settings.nodes].flat().map(Number) };
+  const line = (metric: string, series: string) => {
+    const points = pointsOf(ofMetric(summary, metric)).map((point) => ({ ...point, series }));
+    return { kind: "line", dots: true, points } as const;
+  };
+  const panels: Panel[] = [
+    {
+      title: "Throughput",
+      x,
+      y: { title: "commands/s" },
+      marks: [
+        line("rate", "measured"),
+        { ...line(limitMetric, "limit if the leader sent whole copies"), dashed: true },
+      ],
+    },
+    {
+      title: "The busiest node's link",
+      x,
+      y: { title: "bytes for a command" },
+      marks: [line(busiestMetric, "measured")],
+    },
+  ];
+  const heading = {
+    question: "How does throughput change with cluster size, if each node has its own link?",
+    load: `single commands over links of ${settings.mbit} Mbit/s, ${settings.open} in flight; ${runsTitle(settings)}`,
+  };
+  return picture(benchmark, setup, heading, panels, 2);
+}
+
+function pictures(file: RunFile): Picture[] {
+  const { setup, settings, summary } = file;
+  if (Array.isArray(settings.nodes)) return [sizePicture(file)];
   const of = (metric: string, isAlone: boolean) =>
-    ofMetric(summary, metric).filter(({ series }) => series.endsWith("one at a time") === isAlone);
+    ofMetric(summary, metric).filter(({ traits }) => (traits?.isAlone ?? false) === isAlone);
   const panels = [
     dotPanel("Floods", of("rate", false)),
     dotPanel("Median latency of a command alone", of("latency p50", true)),

@@ -34,9 +34,10 @@ import { isLowerBound } from "./latency/lower-bounds.ts";
 import { type Bound, boundNotes, boundSettings } from "./latency/rate-bounds.ts";
 import { latencyPictures } from "./latency/rate-pictures.ts";
 import { lateMetric, latencyNotes, latencyTable, seriesName, titles, unansweredMetric } from "./latency/rate-table.ts";
-import { stageMetric, stagesOf } from "./latency/stages.ts";
+import { stageMetric, stageNames, stagesOf } from "./latency/stages.ts";
 import type { Measured } from "./report/run-file.ts";
 import { labelled, type Row } from "./report/series.ts";
+import { type Traits, variantLabel } from "./report/traits.ts";
 import { comparedOf } from "./sides/turn.ts";
 
 export type LatencyFlags = CommonFlags &
@@ -98,11 +99,11 @@ type Sizes = {
   readonly kneeRates?: number;
 };
 
-/** `label` names the variant of a sweep. */
+/** `traits` are those of a sweep's variant. */
 type Collected = {
   readonly rows: Row[];
   readonly samples: Row[];
-  readonly label: string;
+  readonly traits?: Traits | undefined;
   readonly hasStages?: boolean;
 };
 
@@ -143,7 +144,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
         { variant, use: { ...flags, workload } },
         ways,
         { ...sizes, seconds: boundOf(variant).seconds },
-        { rows, samples, label: variant.label, hasStages: workload.name !== "balances" },
+        { rows, samples, traits: variant.traits, hasStages: workload.name !== "balances" },
         session,
       ),
     ),
@@ -194,7 +195,7 @@ function entrantOf(
   const rates = Math.min(sizes.rates.length, usualRates) + (sizes.kneeRates ?? 0);
   return {
     name: labelled(variant.label, isDirect ? "" : "gateway"),
-    variant,
+    variant: { ...variant, traits: { ...variant.traits, via: isDirect ? "library" : "gateway" } },
     use: isDirect ? use : { ...use, gateway: true, feed },
     // Low rates alone would never warm a cluster up.
     floods: [{ batched: false, open: openMin }],
@@ -205,7 +206,8 @@ function entrantOf(
         const observed = async (offer: Steady): Promise<Observed> => {
           const { side, label } = variant;
           const way = labelled(label, titles[via]);
-          const figures = await observe({ ...target, gatewayUs: overHttp?.cpuUs }, offer, way, session.journal);
+          const measurement = { name: way, traits: { ...variant.traits, via } };
+          const figures = await observe({ ...target, gatewayUs: overHttp?.cpuUs }, offer, measurement, session.journal);
           const name = labelled(way, `${offer.rate}/s`);
           if (side !== undefined) session.journal.turns.push({ side, name, run, ...comparedOf(figures, "steady") });
           return figures;
@@ -237,7 +239,9 @@ export async function measureWay(
     const { p50Ms, p99Ms, commandsPerSecond } = figures;
     const shown = (ms: number): string => `${isLowerBound(ms, figures.unanswered) ? "at least " : ""}${ms.toFixed(1)}`;
     const result = `p50 ${shown(p50Ms)}, p99 ${shown(p99Ms)} ms; answered ${Math.round(commandsPerSecond)}/s`;
-    session.say(`${labelled(collected.label, titles[way.via])}, ${rate}/s, run ${run} of ${sizes.runs}: ${result}`);
+    session.say(
+      `${labelled(variantLabel(collected.traits), titles[way.via])}, ${rate}/s, run ${run} of ${sizes.runs}: ${result}`,
+    );
     return isOverloaded;
   };
   if (run === 1) tried.push(...(await ascend(sizes.rates, sizes.kneeRates ?? 0, saturates)));
@@ -280,17 +284,19 @@ async function measureRate(
 }
 
 function addRows(
-  { rows, samples, label, hasStages }: Collected,
+  { rows, samples, traits, hasStages }: Collected,
   via: Via,
   rate: number,
   run: number,
   figures: Figures & { readonly isOverloaded: boolean },
 ): void {
-  const row = (series: string, metric: string, unit: string, value: number) =>
-    rows.push({ series: labelled(label, series), xName: "offered/s", x: rate, run, metric, unit, value });
+  const label = variantLabel(traits);
+  const same = { xName: "offered/s", x: rate, run };
+  const row = (series: string, metric: string, unit: string, value: number, more?: Traits) =>
+    rows.push({ series: labelled(label, series), traits: { ...traits, via, ...more }, ...same, metric, unit, value });
   const saturated = Number(figures.isOverloaded);
-  row(`${titles[via]}, p50`, "latency by way", "ms", figures.p50Ms);
-  row(`${titles[via]}, p99`, "latency by way", "ms", figures.p99Ms);
+  row(`${titles[via]}, p50`, "latency by way", "ms", figures.p50Ms, { percentile: 50 });
+  row(`${titles[via]}, p99`, "latency by way", "ms", figures.p99Ms, { percentile: 99 });
   const unansweredOf = ({ commands, unanswered }: KindFigures): number => (100 * unanswered) / Math.max(1, commands);
   row(titles[via], unansweredMetric, "%", unansweredOf(figures));
   if (via !== "library") {
@@ -302,7 +308,7 @@ function addRows(
     return;
   }
   for (const [name, percent] of reportedPercentiles)
-    row(name, "latency", "ms", percentileMs(figures.latencies, percent));
+    row(name, "latency", "ms", percentileMs(figures.latencies, percent), { percentile: percent });
   row(seriesName, "answered", "commands/s", figures.commandsPerSecond);
   // It is unknown for a cluster that the benchmark has not started.
   if (figures.cpuUsPerCommand > 0) row(seriesName, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
@@ -314,20 +320,22 @@ function addRows(
   for (const figure of figures.regional ?? []) row("", ...figure);
   for (const [kind, part] of mixedKindsOf(figures)) {
     const way = labelled(titles.library, kind);
-    row(way, "answered by kind", `${kind}/s`, part.commandsPerSecond);
-    row(`${way}, p50`, "latency by kind", "ms", part.p50Ms);
-    row(`${way}, p99`, "latency by kind", "ms", part.p99Ms);
-    row(way, unansweredMetric, "%", unansweredOf(part));
+    row(way, "answered by kind", `${kind}/s`, part.commandsPerSecond, { kind });
+    row(`${way}, p50`, "latency by kind", "ms", part.p50Ms, { kind, percentile: 50 });
+    row(`${way}, p99`, "latency by kind", "ms", part.p99Ms, { kind, percentile: 99 });
+    row(way, unansweredMetric, "%", unansweredOf(part), { kind });
     if (kind === "queries") row(seriesName, "share of queries", "%", (100 * part.commands) / figures.commands);
   }
   // Queries take another path, and a lower bound has no parts.
   if (hasStages && !figures.kinds?.queries.commands && !isLowerBound(figures.p50Ms, figures.unanswered)) {
     const stages = stagesOf(figures.durations ?? [], { p50Ms: figures.p50Ms, lateMs: percentileMs(figures.late, 50) });
-    for (const [stage, ms] of Object.entries(stages ?? {})) row(stage, stageMetric, "ms", ms);
+    if (stages !== undefined)
+      for (const [stage, name] of stageNames.entries()) row(name, stageMetric, "ms", stages[name], { stage });
   }
   for (const [x, value] of percentileCurve(figures.latencies))
     samples.push({
       series: labelled(label, `${rate}/s`),
+      traits: { ...traits, rate },
       xName: "percentile",
       x,
       run,

@@ -11,7 +11,7 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { floodCommand } from "../client/flood.ts";
 import { plural } from "../wire/plural.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
-import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
 import { generatorOf } from "./harness/generator.ts";
 import { createLatencyHistogram, recordMs } from "./harness/hdr.ts";
 import { packageRoot } from "./harness/installation.ts";
@@ -40,6 +40,7 @@ import { findPostgres, type PostgresCluster, startPostgresCluster } from "./peer
 import { dotPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
+import type { Traits } from "./report/traits.ts";
 
 export type PeersFlags = CommonFlags &
   WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };
@@ -61,6 +62,7 @@ const byH2load = "etcd by h2load";
  */
 type PeerLoad = Load & {
   readonly name: string;
+  readonly traits: Traits;
   readonly driver: Driver;
   readonly bytes: number;
   readonly rate?: number;
@@ -133,6 +135,7 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
   if (store !== undefined)
     loads.push({
       name: `key-value store, ${keys} clients`,
+      traits: { clients: keys },
       open: keys,
       perMessage: 1,
       juno: store,
@@ -157,7 +160,8 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
     );
   const steady = sizes.rates.map((rate, place) => ({
     ...at(loads, 0),
-    name: `${at(loads, 0).name}, ${steadyMark} ${rate}/s`,
+    name: `${at(loads, 0).name}, steady ${rate}/s`,
+    traits: { ...at(loads, 0).traits, rate },
     rate,
     isHeadline: place === 0,
   }));
@@ -211,19 +215,34 @@ async function loadsOf(
     loads.push({
       ...each,
       name: `std/money, ${keys} clients`,
+      traits: { workload: "money", clients: keys },
       driver: await driverOf(workload),
       bytes: length,
       isHeadline: true,
     });
   }
   if (workload.name === "demo" || andDemo)
-    loads.push({ ...each, name: `demo, ${keys} clients`, driver: await driverOf(demoOf(keys)), bytes });
+    loads.push({
+      ...each,
+      name: `demo, ${keys} clients`,
+      traits: { workload: "demo", clients: keys },
+      driver: await driverOf(demoOf(keys)),
+      bytes,
+    });
   if (!andDemo) return loads;
-  const one = { driver: await driverOf(demoOf(1)), bytes };
+  const traits = { workload: "demo", clients: 1 };
+  const one = { driver: await driverOf(demoOf(1)), bytes, traits };
   // 128 puts are the most that etcd takes in a transaction by default.
   return [
     ...loads,
-    { ...one, name: "demo, one client, 256 requests in flight", open: 256, perMessage: 1, isHeadline: true },
+    {
+      ...one,
+      name: "demo, one client, 256 requests in flight",
+      traits: { ...traits, inFlight: 256 },
+      open: 256,
+      perMessage: 1,
+      isHeadline: true,
+    },
     { ...one, name: "demo, one client, batches of 128", open: 32, perMessage: 128 },
     { ...one, name: "demo, one at a time", open: 1, perMessage: 1 },
   ];
@@ -252,7 +271,7 @@ async function measureInTurn(
         if (leadInSeconds > 0) await measures[name](systems, load, leadInSeconds, createJournal());
         figures.set(name, await measures[name](systems, load, seconds, session.journal));
       }
-      rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
+      rows.push(...names.flatMap((name) => rowsOf(run, load, name, figures)));
     }
     bar(run);
   }
@@ -266,7 +285,8 @@ function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number, journal
   if (load.rate !== undefined) return figuresOf(cluster, load, seconds, (count, key) => load.driver.send(key, count));
   const generators = [generatorOf(load.driver, cluster.signal)];
   const flood = { batched: true, open: load.open, batch: load.perMessage, seconds };
-  return withProcessorTime(cluster, () => observe({ ...cluster, generators }, flood, `Juno, ${load.name}`, journal));
+  const measurement = { name: `Juno, ${load.name}`, traits: load.traits };
+  return withProcessorTime(cluster, () => observe({ ...cluster, generators }, flood, measurement, journal));
 }
 
 async function measureEtcd({ etcd }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
@@ -352,9 +372,14 @@ async function sendSteadily(
 }
 
 /** The figures of one system, and for the others their ratios to Juno's. */
-function rowsOf(run: number, x: string, series: string, all: ReadonlyMap<string, readonly Figure[]>): Row[] {
+function rowsOf(
+  run: number,
+  { name: x, traits }: PeerLoad,
+  series: string,
+  all: ReadonlyMap<string, readonly Figure[]>,
+): Row[] {
   return (all.get(series) ?? []).flatMap(({ metric, unit, value }, i): Row[] => {
-    const own = { xName: "load", x, run, series, metric, unit, value };
+    const own = { xName: "load", x, run, series, traits, metric, unit, value };
     if (series === "Juno") return [own];
     const ratio = (all.get("Juno")?.[i]?.value ?? Number.NaN) / value;
     return [own, { ...own, series: metric, metric: `Juno / ${series}`, unit: "times", value: ratio }];
@@ -373,7 +398,7 @@ export function nextPut(bytes: number): Put {
 }
 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {
-  const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
+  const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
   const heading = {
     question: "How does Juno compare with systems that tolerate only crashes?",
     load: `each system gets the same floods in turn; ${runsTitle({ runs: settings.runs ?? 1 })}. The limits are Juno's`,
@@ -381,7 +406,7 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   return [
     {
       ...picture("peers", setup, heading, [dotPanel("", rates)]),
-      labelOf: (name) => `"${name.replace("Juno, ", "")}"`,
+      labelOf: ({ name }) => `"${name.replace("Juno, ", "")}"`,
     },
   ];
 }

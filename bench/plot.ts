@@ -1,4 +1,4 @@
-/** `juno bench plot RUN...`: draws several saved runs in one picture, or the pictures of one run or folder again. */
+/** `juno bench plot RUN...`: draws several saved runs in one picture, or the pictures and the page of one run or folder again. */
 
 import { mkdirSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
@@ -15,11 +15,11 @@ import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
 import { isRefusalFigure } from "./harness/refusals.ts";
-import { type Benchmark, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
+import { outFolder, reasonOf, requireWritable } from "./harness/session.ts";
 import { at, workloadTitle } from "./harness/workloads.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
-import { hostsBenchmark } from "./hosts.ts";
+import { hostSizesBenchmark, hostsBenchmark } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
@@ -35,18 +35,18 @@ import {
   titleOf,
   whiskersText,
 } from "./report/charts.ts";
+import { figuresPageIn, updateFiguresPage } from "./report/figures-page.ts";
 import { conditionsLine, limitLine } from "./report/findings.ts";
 import { refusalLine } from "./report/refusal-report.ts";
+import type { Report } from "./report/report.ts";
 import type { RunFile } from "./report/run-file.ts";
 import { withSameNames } from "./report/same-names.ts";
 import { captionWarningsOf, drawAll, drawingAdvice, drawPictures } from "./report/save-run.ts";
+import { scalingReport } from "./report/scaling-report.ts";
 import { labelled, type Summary } from "./report/series.ts";
-import { scalingBenchmark } from "./scaling.ts";
 import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
 
 export type PlotFlags = { readonly out?: string };
-
-type Report = Omit<Benchmark<never>, "measure">;
 
 const reports: readonly Report[] = [
   clusterReport,
@@ -59,12 +59,13 @@ const reports: readonly Report[] = [
   historyBenchmark,
   hopperBenchmark,
   hostsBenchmark,
+  hostSizesBenchmark,
   latencyBenchmark,
   microBenchmark,
   peersBenchmark,
   recoveryBenchmark,
   regionsBenchmark,
-  scalingBenchmark,
+  scalingReport,
   separateBenchmark,
   sizesBenchmark,
   smallbankBenchmark,
@@ -89,10 +90,12 @@ export async function plot(this: Context, { out }: PlotFlags, ...paths: string[]
       const joint = jointPicture(runs, namesOf(files));
       drawn.push(...(await drawPictures(created(outFolder(out, "plot", new Date().toISOString())), [joint], say)));
     } else {
-      for (const [i, run] of runs.entries())
-        drawn.push(
-          ...(await drawAll(created(resolve(out ?? dirname(at(files, i)))), reportOf(run).pictures, run, say)),
-        );
+      const folder = created(resolve(out ?? dirname(at(files, 0))));
+      for (const run of runs) {
+        drawn.push(...(await drawAll(folder, reportOf(run).pictures, run, say)));
+        updateFiguresPage(folder, run, reportOf(run));
+      }
+      say(`Page: ${figuresPageIn(folder)}`);
     }
     if (!drawn.some((path) => path.endsWith(".svg")))
       fail(this, exitCodes.failed, `plot: nothing was drawn. ${drawingAdvice() ?? "This run has no pictures."}`);
@@ -171,6 +174,7 @@ export function jointPicture(runs: readonly RunFile[], names?: readonly string[]
     (shownSummary?.(run.summary) ?? run.summary).map((one) => ({
       ...one,
       series: labelled(at(labels, i), one.series),
+      traits: { ...one.traits, source: at(labels, i) },
     })),
   );
   const shown = summary.filter(

@@ -15,27 +15,32 @@ import { pictures, victimSeries, waitMetric } from "./faults/recovery-pictures.t
 import { timeText } from "./faults/story-words.ts";
 import type { BenchCluster } from "./harness/bench-cluster.ts";
 import { startSecondsOf, warmUpSecondsOf } from "./harness/durations.ts";
-import type { Fault } from "./harness/flags.ts";
+import type { Fault, WorkloadFlags } from "./harness/flags.ts";
+import { recordRefusals } from "./harness/journal.ts";
+import { sharedWorkloadOf } from "./harness/local-generators.ts";
 import { watchOtherPrograms } from "./harness/machine.ts";
-import { type Answer, longestWaitMs, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
+import { type Answer, dueAt, longestWaitMs, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
+import { collectRefusals } from "./harness/refusals.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { checkUse } from "./harness/sweep.ts";
 import { inTurns } from "./harness/take-turns.ts";
 import { type WarmUp, warmUp } from "./harness/warm-up.ts";
-import { demoOf } from "./harness/workloads.ts";
+import { type Driver, settingsOf, type Workload } from "./harness/workloads.ts";
 import { type Figure, openLoopFigures } from "./regions/region-figures.ts";
 import { advisedScale } from "./regions/regions.ts";
 import type { Measured } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
 import { labelled } from "./report/series.ts";
 
-export type RecoveryFlags = CommonFlags & {
-  readonly nodes: number;
-  readonly rate: number;
-  readonly threads?: number;
-  readonly fault?: readonly Fault[];
-  readonly warmUp?: number;
-  readonly regions?: string;
-};
+export type RecoveryFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes: number;
+    readonly rate: number;
+    readonly threads?: number;
+    readonly fault?: readonly Fault[];
+    readonly warmUp?: number;
+    readonly regions?: string;
+  };
 
 const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
 /** An election may take longer than `secondsAfter`; late answers are waited for in any case. */
@@ -48,6 +53,7 @@ const secondsAfterGradual = 12;
 const afterSettlingMs = 1000;
 const warmUpFloods = [{ batched: false, open: 256 }];
 const shortWarmUp = { count: 500 };
+const queriesNote = "the workload's queries count towards the rate, but are not in the figures: they need no leader.";
 
 export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
 
@@ -68,7 +74,10 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;
   const { fault: faults = ["kill"] } = flags;
-  requirePossible(faults);
+  requirePossible(faults, flags);
+  // One generator, on this thread: the steady load needs each answer's time.
+  const workload = sharedWorkloadOf({ ...flags, workload: flags.workload ?? "demo", generators: 1 }, session);
+  await checkUse({ workload });
   if (faults.some(isAudited)) requireWholeLog(session);
   const hasGradual = faults.some((fault) => faultKinds[fault].isGradual);
   const isKillOnly = faults.join() === "kill";
@@ -87,12 +96,12 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     rate,
     runs,
     fault: faults,
-    ...(session.regions && { keys: session.regions.names.length }),
+    ...settingsOf(workload),
     ...times,
     binMs,
     ...(flags.warmUp !== undefined && { warmUpSeconds: flags.warmUp }),
   };
-  const size = { nodes, workload: demoOf(1) };
+  const size = { nodes, workload };
   const seconds = times.secondsBefore + times.secondsAfter;
   session.plan(
     settings,
@@ -101,16 +110,17 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const notes: string[] = [];
   const variants = faults.map((fault) => ({ name: isKillOnly ? "" : fault, fault }));
   await inTurns(variants, runs, session, async ({ name, fault }, run) => {
-    const plan: FaultPlan = { ...flags, ...times, name, extent, kind: faultKinds[fault] };
-    const { loop, faultMs, ended, regional } = await loadWithFault(plan, session);
+    const plan: FaultPlan = { ...flags, ...times, workload, name, extent, kind: faultKinds[fault] };
+    const { loop, queries, faultMs, ended, regional } = await loadWithFault(plan, session);
     const recovery = recoveryOf(loop.answers, faultMs);
     if (recovery === undefined) throw new Error(`run ${run}: no command was due after the fault; use a higher --rate`);
+    if (queries > 0 && !notes.includes(queriesNote)) notes.push(queriesNote);
     for (const bin of [
       ...binRows(loop, faultMs, run),
       ...latencyRows(loop.answers, faultMs, run),
       ...victimRows(ended, run),
     ])
-      samples.push({ ...bin, series: labelled(name, bin.series) });
+      samples.push({ ...bin, series: labelled(name, bin.series), traits: { fault, ...bin.traits } });
     const isOfLeader = plan.kind.culprit === "leader";
     const own = isOfLeader
       ? gapFigures(recovery, isKillOnly ? "kill" : "fault")
@@ -119,7 +129,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     const others: Figure[] = ended.victim === undefined ? [] : [[othersMetric, "ms", recovery.longestMs]];
     const figures: Figure[] = [...own, [waitMetric, "ms", longestMs], ...others, ...ended.figures, ...regional];
     for (const [metric, unit, value] of figures)
-      rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
+      rows.push({ series: name, traits: { fault }, xName: "", x: "", run, metric, unit, value });
     if (fault === "slow" && ended.moments.replaced === undefined)
       notes.push(`in run ${run}, the slow leader was not replaced while the load lasted, so the run has no such time.`);
     const result = isAudited(fault) ? `longest wait ${timeText(longestMs)}` : `gap ${Math.round(recovery.gapMs)} ms`;
@@ -144,10 +154,11 @@ function rateFigure({ answers }: OpenLoop, faultMs: number, seconds: number): Fi
 function victimRows({ victim, beganAt }: EndedFault, run: number): Row[] {
   if (victim === undefined) return [];
   const rows = latencyRows(victim.answers, beganAt - victim.startedAt, run);
-  return rows.map((row) => ({ ...row, series: labelled(row.series, victimSeries) }));
+  return rows.map((row) => ({ ...row, series: labelled(row.series, victimSeries), traits: { isVictim: true } }));
 }
 
 type FaultPlan = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
+  readonly workload: Workload;
   readonly kind: FaultKind;
   readonly secondsBefore: number;
   readonly secondsAfter: number;
@@ -158,7 +169,9 @@ type FaultPlan = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
 
 /** `faultMs` counts from the start of the loop. */
 type Loaded = {
+  /** Without the queries, which are only counted. */
   readonly loop: OpenLoop;
+  readonly queries: number;
   readonly faultMs: number;
   readonly ended: EndedFault;
   readonly regional: readonly Figure[];
@@ -166,13 +179,10 @@ type Loaded = {
 
 /** Starts a cluster, and begins a fault under a steady load. */
 export async function loadWithFault(plan: FaultPlan, session: Session): Promise<Loaded> {
-  const { nodes, rate, threads, secondsBefore, secondsAfter, kind, name = "", extent = shortWarmUp } = plan;
+  const { nodes, rate, threads, workload, secondsBefore, secondsAfter, kind, name = "", extent = shortWarmUp } = plan;
   const { regions } = session;
   const scale = advisedScale(regions);
-  const use = {
-    workload: regions ? { ...demoOf(regions.names.length), regions } : demoOf(1),
-    ...(threads && { threads }),
-  };
+  const use = { workload, ...(threads && { threads }) };
   await using faulty = await startFaultyCluster(kind, { label: name, nodes, set: session.set }, use, session);
   const { cluster } = faulty;
   const { driver, signal } = cluster;
@@ -197,22 +207,38 @@ export async function loadWithFault(plan: FaultPlan, session: Session): Promise<
       throw error;
     }
   };
-  const [fault, loop] = await Promise.all([
+  const queriesDueMs = new Set<number>();
+  const send: Driver["send"] = (number, count) =>
+    driver.send(number, count, (part) => {
+      if (part === "queries") queriesDueMs.add(dueAt(rate, number));
+    });
+  const [fault, all] = await Promise.all([
     inject(),
-    runOpenLoop(driver, {
-      rate,
-      seconds: secondsBefore + secondsAfter,
-      lastsUntil: () => loadEnd(),
-      drainSeconds: scale * drainSeconds,
-      signal,
-    }),
+    runOpenLoop(
+      { send },
+      {
+        rate,
+        seconds: secondsBefore + secondsAfter,
+        lastsUntil: () => loadEnd(),
+        drainSeconds: scale * drainSeconds,
+        signal,
+      },
+    ),
   ]);
-  if (loop.answers.length < loop.sent) throw new Error(errorOf(loop, scale * drainSeconds));
+  if (all.answers.length < all.sent) throw new Error(errorOf(all, scale * drainSeconds));
+  recordRefusals(session.journal, collectRefusals(driver.refusals, all.sent));
+  const queries = queriesDueMs.size;
+  const loop = {
+    ...all,
+    sent: all.sent - queries,
+    answers: all.answers.filter(({ dueMs }) => !queriesDueMs.has(dueMs)),
+  };
   const ended = await fault.end();
   if (!kind.onlyStops) await audit(loop.sent, ended);
   const faultMs = ended.beganAt - loop.startedAt;
   const calm = loop.answers.filter(({ answeredMs }) => answeredMs < faultMs);
-  return { loop, faultMs, ended, regional: regions ? openLoopFigures(regions, calm, { rate, nodes, leader }) : [] };
+  const regional = regions ? openLoopFigures(regions, calm, { rate, nodes, leader }) : [];
+  return { loop, queries, faultMs, ended, regional };
 }
 
 async function otherProgramsDuring({ cpuMs, signal }: BenchCluster, seconds: number): Promise<number> {
@@ -279,7 +305,7 @@ export function latencyRows(answers: readonly Answer[], faultMs: number, run: nu
   }));
 }
 
-function errorOf({ unanswered, refused }: OpenLoop, waitedSeconds: number): string {
-  if (refused > 0) return `${plural(refused, "command was", "commands were")} refused`;
+function errorOf({ unanswered, refused, firstError }: OpenLoop, waitedSeconds: number): string {
+  if (refused > 0) return `${plural(refused, "command")} failed; the first with ${firstError}`;
   return `${plural(unanswered.length, "command")} had no answer ${waitedSeconds} s after the last was sent`;
 }

@@ -16,11 +16,12 @@ import { flawOfSharedRun } from "./harness/shared-processes.ts";
 import { runsOf, sweepSettings, variantsOf, withOneLayout } from "./harness/sweep.ts";
 import { type Entrant, estimatedSeconds, memoryOf, requireFilesFor, takeTurns } from "./harness/take-turns.ts";
 import { loadTitle, settingsOf } from "./harness/workloads.ts";
-import { type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "./report/charts.ts";
+import { type Panel, type Picture, picture, pointsOf, singlePanel } from "./report/charts.ts";
 import { originalSetup, originalThroughput } from "./report/original-juno.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { labelled, ofMetric } from "./report/series.ts";
+import { labelled, ofMetric, type Summary } from "./report/series.ts";
 import { sweepCurve } from "./report/sweep-curve.ts";
+import { type Traits, variantLabel } from "./report/traits.ts";
 
 export type ThroughputFlags = CommonFlags & WorkloadFlags & SweepFlags & ExtentFlags;
 
@@ -31,7 +32,11 @@ const quick = { nodes: [1, 4, 7] };
 const alternatingNodesMax = 20;
 const separateNote = `clusters of more than ${alternatingNodesMax} nodes did not take turns with other sizes.`;
 
-const seriesNames = { batched: "client batching (batch test)", single: "leader batching (many test)" } as const;
+const batchingNames = { client: "client batching (batch test)", leader: "leader batching (many test)" } as const;
+
+function seriesOf(traits: Traits): string {
+  return labelled(variantLabel(traits), traits.batching ? batchingNames[traits.batching] : "");
+}
 
 const ceilingMetric = "estimated ceiling";
 const bytesMetric = "leader's bytes per command";
@@ -63,11 +68,11 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
     session,
   );
   const entrants = variants.map((variant) => {
-    const { label, nodes, down = 0, open, batch } = variant;
+    const { nodes, down = 0, open, batch } = variant;
     const record = (figures: Observed, sending: string, run: number): void => {
-      const series = labelled(label, sending === "batched" ? seriesNames.batched : seriesNames.single);
+      const traits: Traits = { ...variant.traits, batching: sending === "batched" ? "client" : "leader" };
       const row = (metric: string, unit: string, value: number) =>
-        rows.push({ series, xName: "nodes", x: nodes, run, metric, unit, value });
+        rows.push({ series: seriesOf(traits), traits, xName: "nodes", x: nodes, run, metric, unit, value });
       row("throughput", "commands/s", figures.commandsPerSecond);
       // The time of a thread that nodes share says nothing about one node on a machine of its own.
       if (flags.processes === undefined) row(ceilingMetric, "commands/s", figures.ceiling);
@@ -80,8 +85,17 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       for (const figure of lengthFigures(figures)) row(...figure);
     };
     const floods = equalFloods(workload, { open, batch, ...extents.measured });
+    // Rows have the size as their x, but observations need it among their traits.
+    const traits = { ...variant.traits, swept: { nodes: String(nodes), ...variant.traits?.swept } };
     return floodEntrant(
-      { name: labelled(`nodes=${nodes}`, label), variant, use: { ...flags, workload }, runs, floods, record },
+      {
+        name: variantLabel(traits),
+        variant: { ...variant, traits },
+        use: { ...flags, workload },
+        runs,
+        floods,
+        record,
+      },
       session,
     );
   });
@@ -150,7 +164,7 @@ const sharingNote = "nodes of one process share compiled code and threads, but n
 function pictures(file: RunFile): Picture[] {
   const { benchmark, setup, settings } = file;
   const values = [...new Set(file.summary.map(({ x }) => Number(x)))].sort((a, b) => a - b);
-  const curve = values.length === 1 ? sweepCurve(file) : undefined;
+  const curve = values.length === 1 ? sweepCurve(file, seriesOf) : undefined;
   const { x, summary } = curve ?? { x: { title: "nodes", values }, summary: file.summary };
   const line = (metric: string) => ({ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }) as const;
   const panel = (title: string, metric: string, unit: string): Panel => ({
@@ -188,12 +202,9 @@ function pictures(file: RunFile): Picture[] {
   if (!hasOriginalLoad(file)) return [picture(benchmark, setup, title, panels, 2)];
   const original = originalThroughput.filter((figure) => Number(figure.x) <= Math.max(...values));
   // Equal names give each kind of batching one colour.
-  const byKind = (point: Point): Point => ({
-    ...point,
-    series: /\w+ batching/.exec(point.series)?.[0] ?? point.series,
-  });
-  const ours = line("throughput").points.map(byKind);
-  const theirs = pointsOf(original).map(byKind);
+  const byKind = (figure: Summary): Summary => ({ ...figure, series: `${figure.traits?.batching} batching` });
+  const ours = pointsOf(ofMetric(summary, "throughput").map(byKind));
+  const theirs = pointsOf(original.map(byKind));
   const compared: Panel = {
     ...measured,
     ...singlePanel,
@@ -221,7 +232,10 @@ function pictures(file: RunFile): Picture[] {
 function hasOriginalLoad({ settings, setup, summary }: RunFile): boolean {
   const isPlain = ["open", "batch", "delay", "regions", "down", "set"].every((name) => settings[name] === undefined);
   const shared = ofMetric(summary, "throughput").filter(
-    ({ series, x }) => series === seriesNames.single && originalThroughput.some((figure) => figure.x === x),
+    ({ traits, x }) =>
+      traits?.batching === "leader" &&
+      variantLabel(traits) === "" &&
+      originalThroughput.some((figure) => figure.x === x),
   );
   // Several generators share the commands in flight of the one client.
   const isOneClient = settings.keys === 1 || settings.inFlight === scaledLimits().requestsMax;

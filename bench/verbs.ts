@@ -13,6 +13,7 @@ import type { CheckFlags } from "./check.ts";
 import {
   commandsFlag,
   commonFlags,
+  extentFlags,
   listFlag,
   namesFlag,
   nodeFlags,
@@ -33,7 +34,6 @@ import {
   hostsCommand,
   latencyCommand,
   recoveryCommand,
-  scalingCommand,
   throughputCommand,
 } from "./verbs/cluster-commands.ts";
 import { gasCommand, hopperCommand, microCommand } from "./verbs/part-commands.ts";
@@ -101,26 +101,27 @@ const plotCommand: Command<Context> = buildCommand<PlotFlags, string[], Context>
     positional: { kind: "array", minimum: 1, parameter: runFileOf("A run file, or its folder") },
   },
   docs: {
-    brief: "Saved runs of one benchmark in one picture, labelled by what differs; draws a single run or folder again",
+    brief:
+      "Saved runs of one benchmark in one picture, labelled by what differs; draws a single run or folder again, with its figures.md",
     customUsage: [{ input: "before after --out both", brief: "by their folders" }],
   },
 });
 
-const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checkout">, [string], Context>({
+const againstCommand: Command<Context> = buildCommand<AgainstFlags, [string], Context>({
   loader: async () => {
-    const [{ runBenchmark }, { againstBenchmark }] = await Promise.all([
+    const [{ runBenchmark }, { againstBenchmark, comparisonFlags }] = await Promise.all([
       import("./harness/session.ts"),
       import("./against.ts"),
     ]);
-    return async function (this: Context, flags: Omit<AgainstFlags, "checkout">, checkout: string): Promise<void> {
-      await runBenchmark(this, againstBenchmark, { ...flags, checkout });
+    return async function (this: Context, flags: AgainstFlags, checkout: string): Promise<void> {
+      await runBenchmark(this, againstBenchmark, comparisonFlags(flags, checkout));
     };
   },
   parameters: {
     flags: {
       nodes: nodesFlag,
+      ...extentFlags,
       ...workloadFlags,
-      workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
       ...nodeFlags,
     },
     aliases: { n: "nodes" },
@@ -130,7 +131,7 @@ const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checko
     },
   },
   docs: {
-    brief: "Processor time of two checkouts under fixed loads; for your own load, use flood --against",
+    brief: "Which checkout is faster, with its own client; short for throughput --against --other-client",
     customUsage: [{ input: "../juno-before", brief: "after git worktree add ../juno-before COMMIT" }],
   },
 });
@@ -230,7 +231,6 @@ type Verb =
   | "gas"
   | "hopper"
   | "books"
-  | "scaling"
   | "check"
   | "plot"
   | "compare"
@@ -253,7 +253,6 @@ export const benchRoutes: RouteMap<Context> = buildRouteMap<Verb, Context>({
     gas: gasCommand,
     hopper: hopperCommand,
     books: booksCommand,
-    scaling: scalingCommand,
     check: checkCommand,
     plot: plotCommand,
     compare: compareCommand,
@@ -272,7 +271,6 @@ const tasks: Readonly<Record<string, readonly Verb[]>> = {
     "latency",
     "recovery",
     "first",
-    "scaling",
     "hosts",
     "history",
     "books",

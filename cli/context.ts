@@ -26,7 +26,7 @@ export function failInColor(context: Context, code: ExitCode, text: string): voi
   context.process.exitCode = code;
 }
 
-/** Whether the stream is a terminal and the user has not turned colours off. */
-export function hasColors({ process: { env } }: Context, stream: NodeJS.WriteStream): boolean {
-  return stream.isTTY === true && (env.NO_COLOR === undefined || env.NO_COLOR === "");
+/** Whether the stream is a terminal with colours, and the user has not turned them off. */
+export function hasColors(stream: NodeJS.WriteStream): boolean {
+  return stream.isTTY === true && stream.hasColors();
 }

@@ -124,8 +124,10 @@ export const gatewayFlags: {
   readonly gateway: Flag<string> & Optional;
   readonly tokenFile: Flag<string> & Optional;
   readonly ca: Flag<string> & Optional;
+  readonly stale: { readonly kind: "boolean"; readonly brief: string } & Optional;
 } = {
   dir: dirFlag,
+  stale: { kind: "boolean", brief: "Accept old figures from a gateway that is behind or cut off", optional: true },
   gateway: {
     kind: "parsed",
     parse: textOf,

@@ -4,12 +4,15 @@ import { tooOldNode } from "../client/node-version.ts";
 import { enlargeStack } from "./enlarge-stack.ts";
 
 const { stdin, stdout, stderr, env, versions, argv } = process;
-// A reader that stops early, such as `head`, is not an error.
 stdout.on("error", (error: NodeJS.ErrnoException) => {
+  // Verbs that keep running handle their own errors.
+  if (stdout.listenerCount("error") > 1) return;
+  // A reader that stops early, such as `head`, is not an error.
   if (error.code === "EPIPE") process.exit();
-  // `juno up` handles its own errors.
-  if (stdout.listenerCount("error") === 1) throw error;
+  throw error;
 });
+// By default SIGUSR1 opens a debugger without a password, in a process that holds keys, and SIGUSR2 ends the process.
+for (const signal of ["SIGUSR1", "SIGUSR2"]) process.on(signal, () => undefined);
 const tooOld = tooOldNode(versions.node);
 if (tooOld === undefined) {
   enlargeStack(argv.slice(2));

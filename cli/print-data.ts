@@ -1,5 +1,4 @@
 /** Formats data for stdout, in the form that `--output` asks for. */
-import { once } from "node:events";
 
 export const outputForms = ["table", "json", "ndjson"] as const;
 export type OutputForm = (typeof outputForms)[number];
@@ -47,6 +46,7 @@ export async function printPieces(
 ): Promise<void> {
   for (const text of pieces) {
     stdout.write(output === "csv" && stdout.isTTY ? visibleLines(text) : text);
-    if (stdout.writableNeedDrain) await once(stdout, "drain");
+    // `once` of node:events would listen for errors too, and juno.ts would then leave a closed pipe to this function.
+    if (stdout.writableNeedDrain) await new Promise((resolve) => stdout.once("drain", resolve));
   }
 }

@@ -1,11 +1,8 @@
 /** A progress bar of one line, for people at a terminal; elsewhere it is silent, or prints a line now and then. */
+import { styleText } from "node:util";
 
-/** `process.stderr`, or what looks like it. */
-export type ProgressStream = {
-  readonly isTTY?: boolean;
-  readonly columns?: number;
-  readonly write: (text: string) => unknown;
-};
+/** `process.stderr`, or a stream like it. */
+export type ProgressStream = NodeJS.WritableStream & { readonly isTTY?: boolean; readonly columns?: number };
 
 export type Progress = {
   /** Tells how many of `total` are done; draws at most ten times a second. `text` replaces the numbers after the bar. */
@@ -20,18 +17,13 @@ const drawMs = 100;
 const barColumns = 24;
 const clearLine = "\r\u001b[K";
 
-/**
- * `unit` is the plural of the counted things, `noColor` the environment variable NO_COLOR. Without a terminal, a line is printed every
- * `lineMs`; by default never.
- */
+/** `unit` is the plural of the counted things. Without a terminal, a line is printed every `lineMs`; by default never. */
 export function createProgress(
   stream: ProgressStream,
   unit: string,
-  noColor: string | undefined,
   lineMs: number = Number.POSITIVE_INFINITY,
 ): Progress {
   if (stream.isTTY !== true) return progressInLines(stream, unit, lineMs);
-  const colour = noColor === undefined || noColor === "";
   const startedAt = performance.now();
   let drawnAt = Number.NEGATIVE_INFINITY;
   /** Whether the bar is on the screen: only then may its line be cleared. */
@@ -51,7 +43,7 @@ export function createProgress(
       );
       clear();
       stands = true;
-      stream.write(`${colour ? `\u001b[36m${text}\u001b[0m` : text}`);
+      stream.write(styleText("cyan", text, { stream }));
     },
     say(line) {
       clear();

@@ -9,10 +9,3 @@ export class Stop extends Error {
     this.code = code;
   }
 }
-
-/** The gateway is of version 0.4, and lacks a route. */
-export class OldGateway extends Stop {
-  constructor() {
-    super("this needs a gateway of version 0.5; upgrade it", exitCodes.failed);
-  }
-}

@@ -5,11 +5,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import tls from "node:tls";
 import { flawOfToken } from "../cluster/http/guards.ts";
 import { certificatesIn } from "../cluster/tls/expiry.ts";
+import { readClientConfig } from "../config/client-config.ts";
 import { because, unreadable } from "../config/files/because.ts";
+import { type Founding, readGenesisFile } from "../config/files/genesis-file.ts";
 import { readTextFile } from "../config/files/text-file.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { GatewayError } from "../sdk/errors.ts";
 import { type Gateway, openGateway } from "../sdk/http.ts";
+import { withStaleReads } from "../sdk/stale-reads.ts";
 import type { Checked } from "../wire/types.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { NoRoom } from "./mirror/spool.ts";
@@ -21,10 +24,14 @@ export type GatewayFlags = {
   readonly gateway?: string;
   readonly tokenFile?: string;
   readonly ca?: string;
+  readonly stale?: boolean;
 };
 
 /** The gateway did not answer, or not yet: a later attempt may succeed. */
 export class Unavailable extends Error {}
+
+/** The gateway answers, but its copy of the ledger is not current. */
+export class Behind extends Unavailable {}
 
 /** The gateway no longer has the entries or rows that were asked for. */
 export function isGone(error: unknown): error is GatewayError & { readonly code: "gone" } {
@@ -35,6 +42,7 @@ export function isGone(error: unknown): error is GatewayError & { readonly code:
 export function stopOf(error: unknown): Stop {
   if (error instanceof Stop) return error;
   if (error instanceof GatewayError) return new Stop(error.message, isGone(error) ? exitCodes.failed : exitCodes.usage);
+  if (error instanceof Behind) return new Stop(error.message, exitCodes.pending);
   if (error instanceof Unavailable || error instanceof NoRoom) return new Stop(error.message, exitCodes.failed);
   throw error;
 }
@@ -47,7 +55,12 @@ const warningMs = 60_000;
 type Stderr = { readonly write: (text: string) => unknown };
 
 /** Its `json` rejects with `Unavailable`, or with the `GatewayError` of a request that is wrong. It warns if answers may be old. */
-export function gatewayOf(
+export function gatewayOf(flags: GatewayFlags, stderr: Stderr, stop?: AbortSignal): Checked<Gateway> {
+  const found = findGateway(flags, stderr, stop);
+  return found.ok && flags.stale ? { ok: true, value: withStaleReads(found.value) } : found;
+}
+
+function findGateway(
   { dir, gateway, tokenFile, ca }: GatewayFlags,
   stderr: Stderr,
   stop?: AbortSignal,
@@ -62,9 +75,23 @@ export function gatewayOf(
       reason: `${file} does not exist; name a gateway with --gateway, or its cluster's folder with --dir`,
     };
   const config = readGatewayConfig(file, {}, {});
-  return config.ok
-    ? openAt(config.value.gateway.listen, tokenFile ?? config.value.gateway.tokenFile, stderr, stop)
-    : config;
+  if (!config.ok) return config;
+  const own = config.value.gateway;
+  const client = readClientConfig(own.client, {}, {});
+  const founding = client.ok ? readGenesisFile(client.value.client.genesis) : client;
+  if (!founding.ok) return founding;
+  const opened = openAt(own.listen, tokenFile ?? own.tokenFile, stderr, stop);
+  const refusal = `the gateway at ${own.listen} serves another cluster than the one in ${dir}; name its folder with --dir, or its address with --gateway`;
+  return opened.ok ? { ok: true, value: onlyFor(founding.value, opened.value, refusal) } : opened;
+}
+
+/** Clusters share their default ports, so another one may answer at the address of one that has stopped. */
+function onlyFor({ clusterId }: Founding, gateway: Gateway, refusal: string): Gateway {
+  const own = Buffer.from(clusterId).toString("hex");
+  const check = (): void => {
+    if ((gateway.cluster?.() ?? own) !== own) throw new Stop(refusal, exitCodes.failed);
+  };
+  return { ...gateway, json: <T>(path: string): Promise<T> => gateway.json<T>(path).finally(check) };
 }
 
 /** Asks a gateway of `gatewayOf` again after each answer that says "not yet", until `givesUp` returns true for one. */
@@ -103,7 +130,6 @@ export async function commitIndexAt(gateway: Gateway): Promise<number> {
 
 /** Applies to the whole process, since `fetch` has no option for it. Returns why the file is of no use. */
 function trustOnly(file: string): string | undefined {
-  if (tls.setDefaultCACertificates === undefined) return "--ca needs Node 24.5; or set NODE_EXTRA_CA_CERTS to the file";
   try {
     const authorities = certificatesIn(readTextFile(file));
     if (authorities.length === 0) return `${file}: has no certificate in PEM; correct --ca`;
@@ -142,6 +168,10 @@ function openAt(
         if (error instanceof GatewayError && error.status === 401) error.message += "; name its file with --token-file";
         if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
           throw error;
+        if (error instanceof GatewayError && error.code === "behind")
+          throw new Behind(`${url} is not available: ${error.message.replace("add stale=1", "add --stale")}`, {
+            cause: error,
+          });
         const cause = because(error.cause ?? error);
         const hint = /self.signed|unable to (verify|get)/.test(cause)
           ? "; name its authority's certificate with --ca"

@@ -2,8 +2,8 @@
  * The client below `ledger.ts`, which the package exports: it sends signed commands to a cluster, and believes a result once f+1 validators agree on it.
  *
  *     import { connect } from "./client/client.ts";
- *     import { readClientConfig } from "./cluster/client-config.ts";
- *     import { readClientIdentity } from "./cluster/identity.ts";
+ *     import { readClientConfig } from "./config/client-config.ts";
+ *     import { readClientIdentity } from "./config/identity.ts";
  *
  *     const config = readClientConfig("juno-data/client1/config.toml", process.env, {});
  *     if (!config.ok) throw new Error(config.reason);

@@ -6,7 +6,6 @@ import { unreadable } from "../config/files/because.ts";
 import { readTextFile } from "../config/files/text-file.ts";
 import { type FindSource, pathOf, type Source } from "../hopper/tools/load-modules.ts";
 import { onMoney } from "../hopper/tools/on-money.ts";
-import { standardForRules } from "../hopper/tools/standard-for-rules.ts";
 import type { Checked } from "../wire/types.ts";
 
 /** Holds std/ and demo/. */
@@ -24,13 +23,6 @@ export function standardSource(path: string): Source | undefined {
   if (!/^[\p{L}\p{N}_]+(\/[\p{L}\p{N}_]+)*$/u.test(path)) return undefined;
   const read = readFile(join(ownRoot, `${path}.hop`));
   return read.ok && pathOf(read.value.text) === path ? read.value : derivedSource(path);
-}
-
-/** The text of a standard module that any client may publish under these rules. */
-export function standardTextFor(path: string, rules: number): string | undefined {
-  if (path === "std/books" && rules === 4) return readTextFile(join(ownRoot, "released", "books.hop"));
-  const source = standardSource(path);
-  return source && standardForRules(source.text, rules);
 }
 
 /** `std/money/escrow` and its like have no files of their own. */

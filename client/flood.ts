@@ -20,12 +20,13 @@ export type FloodReport = {
   readonly firstFailure: string | undefined;
 };
 
-/** Runs a flood; rejects with `StillPending` if the signal ends it. */
+/** Runs a flood; rejects with `StillPending` if the signal ends it. `onSend` is called before each command is signed. */
 export async function runFlood(
   client: JunoClient,
   request: { readonly batched: boolean; readonly count: number },
   signal: AbortSignal,
   onProgress: (done: number, total: number) => void,
+  onSend?: () => void,
 ): Promise<FloodReport> {
   const { batched, count } = request;
   const latencies = createHistogram({ lowest: 1, highest: 3_600_000_000, figures: 3 });
@@ -33,7 +34,7 @@ export async function runFlood(
   let failed = 0;
   let firstFailure: string | undefined;
   const startedAt = performance.now();
-  await client.flood(repeated(floodCommand, count), {
+  await client.flood(repeated(floodCommand, count, onSend), {
     batched,
     short: true,
     signal,
@@ -51,7 +52,10 @@ export async function runFlood(
   return { count, seconds, p50Ms: ms(50), p99Ms: ms(99), failed, firstFailure };
 }
 
-function* repeated(text: string, count: number): Generator<Uint8Array> {
+function* repeated(text: string, count: number, onEach?: () => void): Generator<Uint8Array> {
   const bytes = new TextEncoder().encode(text);
-  for (let i = 0; i < count; i++) yield bytes;
+  for (let i = 0; i < count; i++) {
+    onEach?.();
+    yield bytes;
+  }
 }

@@ -1,5 +1,5 @@
 /** Hands commands to the client in the order in which they were given, although a call may first have to wait for its module. */
-import { addAbortListener } from "node:events";
+import { unlessAborted } from "../pools/unless-aborted.ts";
 import { StillPending } from "./job.ts";
 
 /** Calls `send` once `encoded` is ready and all earlier commands were sent or have failed. */
@@ -18,7 +18,7 @@ export function inGivenOrder(): InTurn {
     const { promise, resolve } = Promise.withResolvers<unknown>();
     last = promise;
     try {
-      const [payload] = await untilAborted(Promise.all([encoded, before]), signal, nothingSent);
+      const [payload] = await unlessAborted(Promise.all([encoded, before]), signal, nothingSent);
       if (last === promise) last = undefined;
       return send(payload);
     } finally {
@@ -30,17 +30,4 @@ export function inGivenOrder(): InTurn {
 
 function nothingSent(reason: unknown): StillPending {
   return new StillPending([], reason);
-}
-
-/** Callers share their questions to the validators, so a signal ends only its own caller's wait. */
-export function untilAborted<T>(
-  work: Promise<T>,
-  signal: AbortSignal | undefined,
-  errorOf: (reason: unknown) => unknown,
-): Promise<T> {
-  if (signal === undefined) return work;
-  return new Promise((resolve, reject) => {
-    const listener = addAbortListener(signal, () => reject(errorOf(signal.reason)));
-    work.then(resolve, reject).finally(listener[Symbol.dispose]);
-  });
 }

@@ -38,3 +38,4 @@ export {
   type Result,
 } from "./ledger.ts";
 export type { AskOptions } from "./queries.ts";
+export type { Workload } from "./workload.ts";

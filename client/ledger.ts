@@ -10,6 +10,7 @@
  */
 
 import { namesUsedIn, resolveNames, warningsOfNames } from "../hopper/json/member-names.ts";
+import { unlessAborted } from "../pools/unless-aborted.ts";
 import {
   checkCommand,
   checkOptions,
@@ -24,9 +25,8 @@ import {
   warned,
 } from "../sdk/check-options.ts";
 import { copyOf } from "../sdk/copy-of.ts";
-import { namedMembersOf } from "../sdk/named-members.ts";
+import { namedMembersOf, principalOfMember } from "../sdk/named-members.ts";
 import { toJson } from "../sdk/native-values.ts";
-import { principalOf } from "../sdk/sign-call.ts";
 import type { Fits, Names } from "../sdk/unknown-names.ts";
 import { contractsOffText } from "../state-machine/application.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
@@ -41,7 +41,7 @@ import type { ClientStatus } from "./client-status.ts";
 import { type ContractCall, mayNameMembers } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
 import { publishedModules } from "./contracts/published-modules.ts";
-import { inGivenOrder, untilAborted } from "./in-given-order.ts";
+import { inGivenOrder } from "./in-given-order.ts";
 import { type AgreedResult, ConflictingChanges, errorOfJob, RequestTaken, StillPending, withDetails } from "./job.ts";
 import { withTypedOutcome } from "./lazy-rows.ts";
 import { tooOldNode } from "./node-version.ts";
@@ -112,7 +112,7 @@ export type Ledger = Warned & {
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
   /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. With the module "application", it asks your own. */
   query(module: string, expression: string | Uint8Array, options?: AskOptions & ReceiptOption): Promise<QueryResult>;
-  /** This client's key as contracts see it: `key:HASH`. */
+  /** This client as contracts see it: `key:HASH`. Its name stands for the same. Only a stolen key changes it. */
   principal(): string;
   /** Connections, repeats, and validators whose answers differ from the agreed ones. */
   status(): ClientStatus;
@@ -129,7 +129,16 @@ export async function connect(client: string | ConnectOptions): Promise<Ledger> 
   const tooOld = tooOldNode(process.versions.node);
   if (tooOld !== undefined) throw new Error(tooOld);
   const connected = typeof client === "string" ? await clientOf(client) : await connectClient(client);
+  // Files that lack the change which brought the client's key do not show its principal.
+  if (!connected.hasApplication && ownPrincipal(connected) === undefined)
+    await unlessAborted(connected.currentConfiguration(), AbortSignal.timeout(ownKeyMs)).catch(() => {});
   return warned(ledgerOf(connected), connected.warnings ?? []);
+}
+
+const ownKeyMs = 3000;
+
+function ownPrincipal(client: JunoClient): string | undefined {
+  return principalOfMember(client.members(), client.publicKey());
 }
 
 async function clientOf(file: string): Promise<JunoClient> {
@@ -183,7 +192,7 @@ export function ledgerOf(client: JunoClient): Ledger {
       const warnings = checkOptions(options, queryNames);
       const { receipt, ...asking } = knownPart(spreadable(options ?? {}), queryNames);
       const hasNames = typeof expression === "string" && !client.hasApplication && namesUsedIn(expression).length > 0;
-      if (hasNames) await untilAborted(client.currentConfiguration(), asking.signal, (reason) => reason);
+      if (hasNames) await unlessAborted(client.currentConfiguration(), asking.signal);
       const question = questionOf(client, module, expression, warnings);
       const { outcome, ...answer } = await (receipt
         ? queryWithReceipt(client, question, asking)
@@ -191,7 +200,13 @@ export function ledgerOf(client: JunoClient): Ledger {
       const { ok, text } = showOutcome(outcome);
       return warned({ ...answer, ok, text, ...typedAnswer({ ok, text }) }, warnings);
     },
-    principal: () => principalOf(client.publicKey()),
+    principal: () => {
+      const principal = ownPrincipal(client);
+      if (principal !== undefined) return principal;
+      throw new Error(
+        "no validator has confirmed this client's key yet; ask again once a command or query is answered",
+      );
+    },
     status: client.status,
     close: client.close,
     [Symbol.asyncDispose]: client.close,
@@ -257,7 +272,7 @@ async function payloadOf(client: JunoClient, known: KnownModules, command: Comma
 }
 
 function resolved(client: JunoClient, known: KnownModules, call: ContractCall): Promise<Checked<CallCommand>> {
-  if (!mayNameMembers(call)) return resolveCall(known, call);
+  if (!mayNameMembers(call)) return resolveCall(known, call, client.members());
   return client
     .currentConfiguration()
     .then((configuration) => resolveCall(known, call, namedMembersOf(configuration)), throwUnsent);

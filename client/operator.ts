@@ -7,6 +7,7 @@
  *     await operator.close();
  */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { checkMs } from "../config/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { sha256 } from "../pools/sha256.ts";
@@ -52,8 +53,6 @@ export type NodeSurvey = {
   readonly report: NodeReport | undefined;
   /** A connection was open at some time. */
   readonly reached: boolean;
-  /** It closes each connection that brings a request, as version 0.1 does. No such node runs after the first change. */
-  readonly isOld: boolean;
 };
 
 export type Survey = { readonly inForce: InForce; readonly nodes: ReadonlyMap<number, NodeSurvey> };
@@ -139,7 +138,7 @@ export function connectOperator(options: OperatorOptions): Operator {
 
   async function untilChanged(before: InForce, signal: AbortSignal): Promise<void> {
     const { validators } = before.configuration;
-    for (; follower.newest === before; await pause(pollMs)) {
+    for (; follower.newest === before; await sleep(pollMs)) {
       signal.throwIfAborted();
       if (session.closeReason !== undefined) throw session.closeReason;
       if (validators.filter(({ id }) => refuses(id)).length > faultyMax(validators.length))
@@ -152,7 +151,7 @@ export function connectOperator(options: OperatorOptions): Operator {
   async function untilConfirmed(): Promise<void> {
     for (let turns = 0; follower.confirmed !== follower.changes.newest && turns < confirmTurnsMax; turns++) {
       askAll();
-      await pause(pollMs);
+      await sleep(pollMs);
     }
   }
 
@@ -166,15 +165,14 @@ export function connectOperator(options: OperatorOptions): Operator {
       do {
         if (session.closeReason !== undefined) throw session.closeReason;
         askAll();
-        await pause(pollMs);
+        await sleep(pollMs);
         const waited = performance.now() - begin;
         isLate = ++turns >= turnsMin && waited >= waitMs;
         if (isLate && waited >= busyMs) break;
       } while (!nodes().every((node) => isDone(node, isLate)));
       if (follower.reports.size === 0 && core.notices.size > 0) throw new ClusterReplaced([]);
       const entries = nodes().map((node) => {
-        const isOld = refuses(node) && follower.newest.configuration.index === 0;
-        return [node, { report: follower.reports.get(node), reached: reached.has(node), isOld }] as const;
+        return [node, { report: follower.reports.get(node), reached: reached.has(node) }] as const;
       });
       return { inForce: follower.newest, nodes: new Map(entries) };
     },
@@ -211,8 +209,4 @@ function urlsOf({ validators, standbys }: Configuration, given: ReadonlyMap<Node
     return [id as NodeId, given.get(id as NodeId) || clients] as const;
   });
   return new Map([...known, ...given].filter(([, url]) => url !== ""));
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -102,7 +102,6 @@ export type Session = {
   readonly cancels: Event[];
   /** Frames of this turn of the event loop. Handling those of all sockets in a row keeps the code in the processor's caches. */
   readonly arrived: Extract<Event, { readonly kind: "frame" }>[];
-  hasWarnedOfAsync: boolean;
   closeReason: Error | undefined;
   closing: Promise<void> | undefined;
 };
@@ -152,7 +151,6 @@ export function openSession(config: SessionConfig): Session {
     membersWaits: new Map(),
     cancels: [],
     arrived: [],
-    hasWarnedOfAsync: false,
     closeReason: undefined,
     closing: undefined,
   };
@@ -303,26 +301,25 @@ function carryOut(session: Session, effect: Effect): void {
 function record(session: Session, effects: readonly Effect[]): void {
   const records = effects.filter((effect) => effect.kind === "record");
   const syncs = Map.groupBy(records, ({ job, commands }) =>
-    guarded(session, [job], () => warnIfAsync(session, unlessCancelled(session, job)?.onSigned?.(commands))),
+    guarded(session, [job], () => refuseIfAsync(unlessCancelled(session, job)?.onSigned?.(commands))),
   );
   for (const [makeDurable, sharing] of syncs) {
     const jobs = sharing.map(({ job }) => job);
-    if (makeDurable !== undefined) guarded(session, jobs, () => warnIfAsync(session, makeDurable()));
+    if (makeDurable !== undefined) guarded(session, jobs, () => refuseIfAsync(makeDurable()));
   }
   // After the events that cancel the jobs whose records have failed.
   for (const { job, commands } of records) dispatch(session, { kind: "recorded", job, commands });
 }
 
-/** Returns `returned`. The types accept an async function for the sync, and released versions ran one, so it is not refused. */
-function warnIfAsync<T>(session: Session, returned: T): T {
-  if (session.hasWarnedOfAsync || typeof Object(returned).then !== "function") return returned;
-  session.hasWarnedOfAsync = true;
-  process.emitWarning(
-    "onSigned, or the function that it returns, returned a promise. The client does not wait for it, so a record is not durable " +
-      "before its commands are sent. Make both functions synchronous, for example with writeSync and fsyncSync of node:fs",
-    { code: "JUNO_ASYNC_ON_SIGNED" },
+/** The types accept an async function, whose record would not be durable before the commands are sent. */
+function refuseIfAsync<T>(returned: T): T {
+  if (typeof Object(returned).then !== "function") return returned;
+  // The commands fail with the error below, so a later rejection must not end the process.
+  Promise.resolve(returned).catch(() => undefined);
+  throw new TypeError(
+    "onSigned, or the function that it returns, returned a promise. Make both functions synchronous, for example with " +
+      "writeSync and fsyncSync of node:fs",
   );
-  return returned;
 }
 
 /** Undefined if the job has ended, or if its cancellation waits for the present event. */

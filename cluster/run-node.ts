@@ -102,6 +102,13 @@ export async function runNodeOn(
     if (node !== undefined && needed === undefined) return withHealth(await node.status(wanted), health);
     return withHealth(startingStatus(setup.value, replayed, needed), health);
   };
+  const report = (): void => {
+    status(setup.value.application === undefined ? "everything" : "brief").then(
+      (status) => logger.info({ status }, "status, as asked for by SIGUSR2"),
+      () => undefined,
+    );
+  };
+  process.on("SIGUSR2", report);
   let control: Closable | undefined;
   let http: Closable | undefined;
   const showReplay = progressOf(logger);
@@ -129,6 +136,7 @@ export async function runNodeOn(
     };
     node = await startLastingNode({ ...setup.value, diskWait }, events, stop);
   } catch (error) {
+    process.off("SIGUSR2", report);
     await Promise.all([control?.close(), http?.close()]);
     lock.value.release();
     if (isAbortedStart(error, stop)) return "stopped";
@@ -138,13 +146,6 @@ export async function runNodeOn(
   }
   const tuning = tuneHeapLater();
   const running = node;
-  const report = (): void => {
-    status(setup.value.application === undefined ? "everything" : "brief").then(
-      (status) => logger.info({ status }, "status, as asked for by SIGUSR2"),
-      () => undefined,
-    );
-  };
-  process.on("SIGUSR2", report);
   const note = async (): Promise<NodeStatus> => {
     const now = await running.status("brief");
     // An old store may have entered a later term, and a note of that would refuse the newest store.

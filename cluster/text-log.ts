@@ -1,10 +1,9 @@
 /** The text log of a node or gateway, on stderr. A disk that refuses lines does not stop the program. */
-import { writeSync } from "node:fs";
+
 import { type Logger, pino } from "pino";
 import { because } from "../config/files/because.ts";
+import { writeSome } from "./direct-output.ts";
 
-/** How long to wait for the reader of a full pipe before the next attempt. */
-const pipeMs = 10;
 /** A healthy follower may write no line for days, so only another attempt shows that the disk works again. */
 const retryMs = 3_000;
 
@@ -31,15 +30,7 @@ export function openTextLog(node: string, level = "info", format = (line: string
   let isLineOpen = false;
   const write = (line: string): void => {
     const bytes = Buffer.from(`${isLineOpen ? "\n" : ""}${format(line)}`);
-    for (let done = 0; done < bytes.length; ) {
-      try {
-        done += writeSync(2, bytes, done);
-        isLineOpen = done < bytes.length;
-      } catch (error) {
-        if (!(error instanceof Error && "code" in error && error.code === "EAGAIN")) throw error;
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pipeMs);
-      }
-    }
+    for (let done = 0; done < bytes.length; isLineOpen = done < bytes.length) done += writeSome(2, bytes, done);
   };
   let isRetryDue = false;
   const retryLoss = (): void => {

@@ -112,7 +112,7 @@ export const keyDefaults: { readonly keyHours: number; readonly keyBytesMax: num
 const sections: SectionsOf<GatewayConfig> = {
   gateway: {
     kind: "table",
-    about: "The HTTP server. Anyone who reaches it can send commands as its client.",
+    about: "The HTTP server. Without tokens, it answers only its own user and root.",
     settings: {
       listen: httpUrl("Where it answers: http://host:port, or https with [tls].", "http://127.0.0.1:10300", [
         "http",
@@ -132,11 +132,14 @@ const sections: SectionsOf<GatewayConfig> = {
         max: 2 ** 40,
         fallback: 0,
       }),
-      keyHours: wholeNumber("How long an Idempotency-Key is remembered after its result.", {
-        min: 1,
-        max: 24 * 3660,
-        fallback: keyDefaults.keyHours,
-      }),
+      keyHours: wholeNumber(
+        "How long an Idempotency-Key is remembered after its result, counting only hours in which the gateway runs.",
+        {
+          min: 1,
+          max: 24 * 3660,
+          fallback: keyDefaults.keyHours,
+        },
+      ),
       keyBytesMax: wholeNumber(
         "Space for idempotency keys and their results. When it is used up, new commands are refused.",
         {
@@ -150,9 +153,8 @@ const sections: SectionsOf<GatewayConfig> = {
         sample: "token",
         isOptional: true,
       }),
-      hosts: texts("Further host names that it answers to, such as that of a proxy; * stands for one label."),
+      hosts: texts("Further host names that it answers to, such as a proxy's; * stands for one label. Needs tokens."),
       origins: texts('Origins of other web pages that may call it, as in ["https://books.example.org"].'),
-      // Without defaults here, so that a rendered file has only keys that version 0.3 knows.
       idleSeconds: {
         ...wholeNumber("How long an idle connection stays open; set it higher than the load balancer's idle timeout.", {
           min: 1,
@@ -304,7 +306,7 @@ export function renderGatewayConfig(config: GatewayConfig): string {
 }
 
 function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig): readonly Contradiction[] {
-  const { listen, tokenFile, flood } = gateway;
+  const { listen, tokenFile, flood, hosts } = gateway;
   const found: Contradiction[] = [];
   const refuse = (key: string, reason: string) => found.push({ section: "gateway", key, reason });
   if (listen.startsWith("https:") && tls === undefined) {
@@ -315,7 +317,14 @@ function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig
   }
   const parsed = parseHttpAddress(listen.replace(/^https:/, "http:"));
   const isOpen = parsed.ok && !isLoopback(parsed.address.host);
-  if (isOpen && tokenFile === undefined && oidc === undefined && caller.length === 0) {
+  const hasTokens = tokenFile !== undefined || oidc !== undefined || caller.length > 0;
+  // A proxy that runs as root, or as the gateway's user, would let everyone in.
+  if (hosts.length > 0 && !hasTokens)
+    refuse(
+      "hosts",
+      `others reach the gateway by these names; name a caller with ${juno} gateway token, or add tokenFile`,
+    );
+  if (isOpen && !hasTokens) {
     refuse(
       "listen",
       `other machines reach this address; add tokenFile, name a caller with ${juno} gateway token, or listen on 127.0.0.1`,

@@ -7,8 +7,7 @@ export type HttpAddress = { readonly host: string; readonly port: number };
 export const httpOff = "off";
 
 type ParsedHttpAddress =
-  | { readonly ok: true; readonly address: HttpAddress }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly address: HttpAddress } | { readonly ok: false; readonly reason: string };
 
 export function parseHttpAddress(url: string): ParsedHttpAddress {
   const rest = /^http:\/\/(.*?)\/?$/.exec(url)?.[1];

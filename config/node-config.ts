@@ -61,9 +61,14 @@ export function explainNodeConfig(file: string, env: Environment, overrides: Ove
 
 /** The configuration as a TOML file with a comment for each key; paths may be relative to the file. */
 export function renderNodeConfig({ peers, ...rest }: NodeConfig): string {
-  // In the file, the default would count as the user's own value.
-  const { batchDelayMs: _, ...others } = rest.consensus;
-  const consensus = isBatchDelayOpen(rest.consensus) ? others : rest.consensus;
+  const { batchDelayMs, fairnessTimeoutMs, ...others } = rest.consensus;
+  const consensus = {
+    ...others,
+    // In the file, the default would count as the user's own value.
+    ...(!isBatchDelayOpen(rest.consensus) && { batchDelayMs }),
+    // The default never applies.
+    ...(fairnessTimeoutMs !== nodeKeys.consensus.settings.fairnessTimeoutMs.fallback && { fairnessTimeoutMs }),
+  };
   return renderSettings(title(rest.node.name), nodeKeys, { ...rest, consensus, peer: peers });
 }
 

@@ -1,6 +1,8 @@
 /** How many processors and how much memory a node or a client plans its threads for. */
+
 import { totalmem } from "node:os";
 import { availableProcessors } from "./available-processors.ts";
+import { groupFolders, type ReadText, readText } from "./control-groups.ts";
 
 /** Each thread has its own code and heap: with this much for each processor, the threads of a flooded node fit. */
 const bytesPerProcessor = 128 * 1024 * 1024;
@@ -8,17 +10,25 @@ const bytesPerProcessor = 128 * 1024 * 1024;
 /** Verifying takes less than twice the busiest actor's time (docs/performance.md), so further threads would only take memory. */
 export const verifierThreadsMax = 4;
 
-/** Follows a container's limits of processor time and of memory. `bytesMax` is 0 without a limit. */
-export function usableProcessors(
-  processors: number = availableProcessors(),
-  bytesMax: number = process.constrainedMemory(),
-): number {
-  return bytesMax === 0 ? processors : Math.max(1, Math.min(processors, Math.floor(bytesMax / bytesPerProcessor)));
+/** The least limit of this process's control group and of those around it, which Node.js misses. Infinity without one. */
+export function memoryLimit(read: ReadText = readText): number {
+  const files = [
+    ...groupFolders(1, "memory", read).map((folder) => `${folder}/memory.limit_in_bytes`),
+    ...groupFolders(2, "memory", read).map((folder) => `${folder}/memory.max`),
+  ];
+  return Math.min(
+    ...[process.constrainedMemory(), ...files.map((file) => Number(read(file)))].filter((bytes) => bytes > 0),
+  );
+}
+
+/** Follows a container's limits of processor time and of memory. */
+export function usableProcessors(processors: number = availableProcessors(), bytesMax: number = memoryLimit()): number {
+  return Math.max(1, Math.min(processors, Math.floor(bytesMax / bytesPerProcessor)));
 }
 
 /** The memory of this machine, or its container's limit. */
 export function usableBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  return Math.min(totalmem(), memoryLimit());
 }
 
 /** Signing is two thirds of a client's work, so its own thread cannot keep more threads busy. */

@@ -1,6 +1,6 @@
 /**
  * Bounds of the uncommitted log and of the log in one message. They are the limits of the wire; tests use smaller ones.
- * Source: docs/internals/replication.md, Append; docs/internals/catching-up.md, Entries.
+ * Source: docs/internals/consensus.md, Append; docs/internals/catching-up.md, SYNC.
  */
 import { lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
 import {

@@ -1,6 +1,6 @@
 /**
  * The two rounds of agreement: Q equal AERs lock a point and let this node vote to commit it; Q equal CVs commit it.
- * Source: docs/internals/replication.md, Certify, Commit.
+ * Source: docs/internals/consensus.md, Certify, Commit.
  */
 import type { Certificate, NodeId } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";

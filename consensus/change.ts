@@ -2,7 +2,7 @@
  * Changes of the configuration. A change is the last entry of its batch, and nothing follows it in the log before it is
  * committed. Its commit closes this core. A new one continues behind the change with the next validators, and without
  * votes or locks. So quorums of the two configurations need not overlap.
- * Source: docs/internals/reconfiguration.md.
+ * Source: docs/internals/catching-up.md, Changes of the configuration.
  */
 import { mayBeLogged } from "../wire/configuration.ts";
 import type { Segment } from "../wire/entries.ts";

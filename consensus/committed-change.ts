@@ -1,4 +1,4 @@
-/** The configuration that a committed change creates. Source: docs/internals/reconfiguration.md. */
+/** The configuration that a committed change creates. Source: docs/internals/catching-up.md, Changes of the configuration. */
 import { type InForce, isConfigurationCommand } from "../wire/configuration.ts";
 import { digestAt, type Entries, lastOf, payloadAt, type Segment } from "../wire/entries.ts";
 import { nextConfiguration } from "../wire/next-configuration.ts";

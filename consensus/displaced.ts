@@ -1,4 +1,4 @@
-/** The part of the displaced suffix that a node can still propose. Source: docs/internals/replication.md, Displaced suffix. */
+/** The part of the displaced suffix that a node can still propose. Source: docs/internals/consensus.md, Displaced suffix. */
 import { digestAt, type Segment } from "../wire/entries.ts";
 import { type LogIndex, sameBytes } from "../wire/types.ts";
 import type { State } from "./state.ts";

@@ -1,7 +1,7 @@
 /**
  * The evidence book of the commit tracker. It counts AERs and CVs by point, and turns Q of them by distinct validators
  * into a certificate. Each validator has its own bound, so none can crowd out the others.
- * Source: docs/internals/replication.md, Certify, Commit.
+ * Source: docs/internals/consensus.md, Certify, Commit.
  */
 import { endorsementsOf } from "../wire/certificate.ts";
 import {

@@ -1,16 +1,16 @@
 /**
  * How a follower handles an AE. It accepts a leader only with proof of its election, and only entries that extend its
  * own log; it never takes back what it has acknowledged; and it keeps messages that prove a fault.
- * Source: docs/internals/replication.md, Append.
+ * Source: docs/internals/consensus.md, Append.
  */
 import type { Evidence, Write } from "../wire/durable.ts";
 import { digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
-import { acceptedBytesMax } from "../wire/limits.ts";
+import { acceptedBytesMax, uncommittedBytesMax } from "../wire/limits.ts";
 import { type LogIndex, type NodeId, sameBytes, type Term } from "../wire/types.ts";
 import { wireBounds } from "./bounds.ts";
 import { knowsOfMore } from "./catch-up/pauses.ts";
 import { repeatVotesIfDue, retryPending } from "./certify.ts";
-import { changeBefore } from "./change.ts";
+import { changeBefore, isActive } from "./change.ts";
 import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
 import { mustDeferVote } from "./pacing/backlog.ts";
 import { unmarkRelayed } from "./pacing/command-pool.ts";
@@ -22,6 +22,7 @@ import { doubleVotes } from "./shown-lies.ts";
 import {
   commitIndexOf,
   commitTermOf,
+  type EarlyAppend,
   type Follower,
   followerOf,
   hasUncommittedWork,
@@ -31,7 +32,7 @@ import {
 import { bytesOf, hashAt, lastHash, lastIndex, partsBetween, slice } from "./tail.ts";
 import { enterTerm } from "./terms/election.ts";
 import { giveUpTerm } from "./terms/timeouts.ts";
-import { restartTimer } from "./terms/timers.ts";
+import { resetTimeouts, restartTimer } from "./terms/timers.ts";
 import { acknowledgement } from "./votes.ts";
 
 export function onAppendEntries(state: State, header: AppendHeader, entries: Entries, frame: Uint8Array): Effect[] {
@@ -74,9 +75,12 @@ function followLeader(
   frame: Uint8Array,
 ): Effect[] {
   const { prevIndex, prevHash, endHash, leader, term } = header;
-  // The leader signed two logs: for the rest of the term, this node only learns what is committed.
-  if (state.acknowledged === nothingMore) return [];
   const commitIndex = commitIndexOf(state);
+  // For the rest of the term, this node only learns what is committed. It stays content with an idle leader that it has caught up with.
+  if (state.acknowledged === nothingMore) {
+    const isLevel = entries.count === 0 && prevIndex === commitIndex && sameBytes(prevHash, state.tail.baseHash);
+    return isLevel && !role.hasLied ? onHeartbeat(state) : [];
+  }
   const whole = chainEntries(state, prevIndex, prevHash, entries);
   const endIndex = (prevIndex + entries.count) as LogIndex;
   if (!sameBytes(endHashOf(whole, prevHash), endHash)) {
@@ -88,6 +92,7 @@ function followLeader(
   if (own === undefined || !sameBytes(own, theirs)) {
     if (prevIndex > commitIndex) {
       if (own === undefined) state.sync.aheadIndex = prevIndex;
+      if (own === undefined && entries.count > 0) keepEarly(role, { header, entries, frame });
       return [nack(state, leader)];
     }
     // A leader of the commit's term or a later one knows what is committed; one of an earlier term cannot. This is a
@@ -119,6 +124,35 @@ function followLeader(
     isMereHeartbeat && endIndex <= state.acknowledged ? [] : acknowledge(state, role, term, endIndex, written);
   if (entries.count === 0) effects.push(...onHeartbeat(state));
   return [...effects, ...retryPending(state)];
+}
+
+/** Several windows of batches. */
+const earlyAppendsMax = 64;
+
+/**
+ * Keeps an AE that came after a gap, as TCP does. Otherwise the leader would have to send every later batch again, and whole. On a full
+ * link, the follower would then never catch up with its parts.
+ */
+function keepEarly(role: Follower, append: EarlyAppend): void {
+  const { prevIndex } = append.header;
+  const bytes = role.early.reduce((sum, { frame }) => sum + frame.buffer.byteLength, 0);
+  const isKnown = role.early.some(({ header }) => header.prevIndex === prevIndex);
+  if (isKnown || bytes >= uncommittedBytesMax || role.early.length >= earlyAppendsMax) return;
+  role.early = [...role.early, append].sort((a, b) => a.header.prevIndex - b.header.prevIndex);
+}
+
+/** Handles the kept AEs whose gap is filled. To the rules, they are AEs that the network has delayed. */
+export function followEarly(state: State): Effect[] {
+  const { role } = state;
+  if (role.kind !== "follower" || !isActive(state)) return [];
+  const next = role.early[0];
+  if (next === undefined || next.header.prevIndex > lastIndex(state.tail)) return [];
+  role.early = role.early.slice(1);
+  const { aheadIndex } = state.sync;
+  const effects = followLeader(state, role, next.header, next.entries, next.frame);
+  // Later AEs have shown how far the leader's log goes.
+  state.sync.aheadIndex = aheadIndex;
+  return [...effects, ...followEarly(state)];
 }
 
 /** Keeps an accepted AE while there is room. A frame keeps all memory alive that it was verified with. */
@@ -214,8 +248,7 @@ export function acknowledgeDeferred(state: State): Effect[] {
  */
 function onHeartbeat(state: State): Effect[] {
   if (hasUncommittedWork(state)) return repeatVotesIfDue(state);
-  state.backoff = 0;
-  restartTimer(state);
+  resetTimeouts(state);
   return [];
 }
 

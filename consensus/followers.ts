@@ -3,6 +3,7 @@
  * them, but would have to check their signatures. Source: docs/internals/catching-up.md.
  */
 import type { LogIndex, Nack } from "../wire/types.ts";
+import { patienceTicks } from "./pacing/round-time.ts";
 import type { Recipients } from "./protocol.ts";
 import type { Leader, State } from "./state.ts";
 import { lastIndex } from "./tail.ts";
@@ -44,14 +45,13 @@ export function recordFarBehind({ tick, config }: State, role: Leader, nack: Nac
  * A follower reported that it lacks some entries. Returns true if they should be sent again. It complains about every
  * AE in flight, and one answer is enough.
  */
-export function recordComplaint(
-  { tick, config, tail }: State,
-  role: Leader,
-  { node, lastIndex: index }: Nack,
-): boolean {
+export function recordComplaint(state: State, role: Leader, { node, lastIndex: index }: Nack): boolean {
+  const { tick, config, tail } = state;
   const view = role.followers.get(node) ?? unknown;
   const hasMoved = index > view.lastIndex && index <= lastIndex(tail);
-  if (!hasMoved && tick - view.resentTick < config.heartbeatTicks) return false;
+  // The last answer may still wait on a full link, where another copy would only delay it.
+  const isUnderWay = tick - view.resentTick < Math.max(config.heartbeatTicks, patienceTicks(state));
+  if (isUnderWay && !hasMoved) return false;
   role.followers.set(node, { ...unknown, resentTick: tick, lastIndex: index });
   return true;
 }

@@ -25,5 +25,5 @@ function hasWork(state: State): boolean {
 }
 
 function isTermInDoubt(state: State): boolean {
-  return state.backoff > 0 || state.timeouts.size > 0 || mayPing(state);
+  return state.stall !== undefined || state.timeouts.size > 0 || mayPing(state);
 }

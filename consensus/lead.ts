@@ -21,12 +21,14 @@ import { addProposed } from "./pacing/backlog.ts";
 import { batchLimitsOf, isDue } from "./pacing/batching.ts";
 import { removeBatch } from "./pacing/command-pool.ts";
 import { uncommittedWorkMax } from "./pacing/limits.ts";
+import { createCopies, windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork } from "./pacing/log-work.ts";
 import { timeBatch } from "./pacing/round-work.ts";
-import { extendPassing } from "./passing.ts";
+import { isWorthCutting, routesOf } from "./parts.ts";
+import { beginPassing, extendPassing } from "./passing.ts";
 import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, type State } from "./state.ts";
-import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
+import { atHand, bytesOf, hashAtHand, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement } from "./votes.ts";
 
 /** Q validators have voted for this node: opens the term with an AE that proves it. */
@@ -38,6 +40,8 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     followers: new Map(),
     passing: new Map(),
     inFlight: [],
+    partsIndex: 0 as LogIndex,
+    copies: createCopies(state),
     cutTick: state.tick,
     sentTick: state.tick,
     remindedTick: state.tick,
@@ -77,6 +81,12 @@ export function propose(state: State): Effect[] {
   if (role.kind !== "leader") return [];
   const effects: Effect[] = [];
   while (isDue(state, role.inFlight.length)) {
+    const routes = routesOf(state, role);
+    if (routes.copies !== role.copies.next) {
+      // The link window depends on this, so the batch may no longer be due.
+      role.copies.next = routes.copies;
+      continue;
+    }
     const { rows, work } = removeBatch(state.pool, batchLimitsOf(state));
     const entries = gather(rows, config.allocate);
     entries.terms.fill(term);
@@ -87,13 +97,17 @@ export function propose(state: State): Effect[] {
     const index = lastIndex(state.tail);
     state.acknowledged = index;
     role.inFlight.push(index);
+    role.copies.inFlight.set(index, routes.copies);
     extendPassing(role, index);
     addProposed(state.backlog, index, rows.length, work);
     timeBatch(state, index);
     role.cutTick = state.tick;
     role.sentTick = state.tick;
+    const holders = isWorthCutting(state, routes.holders, bytesOf([segment])) ? routes.holders : undefined;
+    if (holders !== undefined) role.partsIndex = index;
+    const first = { hints: gatherHints(rows), holders };
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.
-    effects.push(sendAppend(state, inStep(state, role), prevIndex, prevHash, segment, undefined, gatherHints(rows)), {
+    effects.push(sendAppend(state, inStep(state, role), prevIndex, prevHash, segment, undefined, first), {
       kind: "write",
       write: { ...write, acknowledged: { term, index } },
       release: [acknowledgement(state, index, lastHash(state.tail))],
@@ -125,9 +139,15 @@ export function onNack(state: State, nack: Nack): Effect[] {
   const agrees = own !== undefined && sameBytes(own, nack.lastHash);
   // A new certificate will soon cover the uncommitted entries and all before them.
   const isOnItsWay = agrees && lastIndex(tail) > tail.base;
-  const wants = nack.commitIndex < tail.recent.from && !isOnItsWay ? recordFarBehind : recordComplaint;
-  if (!wants(state, role, nack) || !mayAnswer(state, nack.node)) return [];
+  const isFarBehind = nack.commitIndex < tail.recent.from && !isOnItsWay;
+  if (isFarBehind && !recordFarBehind(state, role, nack)) return [];
+  if (!mayAnswer(state, nack.node)) return [];
+  // A recorded complaint counts as answered, so this check comes last.
+  if (!isFarBehind && !recordComplaint(state, role, nack)) return [];
   chargeAnswer(state, nack.node);
+  // It may lack the links over which parts come.
+  const lacksParts = agrees && nack.lastIndex < role.partsIndex;
+  if (lacksParts) beginPassing(state, nack.node, nack.lastIndex, lastIndex(tail));
   if (nack.commitIndex < tail.base && !isOnItsWay) {
     const serve: Effect = { kind: "serve", to: nack.node, fromIndex: (nack.commitIndex + 1) as LogIndex };
     if (nack.commitIndex >= tail.recent.from) return [serve];
@@ -135,14 +155,15 @@ export function onNack(state: State, nack: Nack): Effect[] {
     return [serve, sendAppend(state, [nack.node], lastIndex(tail), lastHash(tail), undefined, role.proof)];
   }
   const from = agrees ? nack.lastIndex : (Math.min(nack.commitIndex, lastIndex(tail)) as LogIndex);
-  return resume(state, nack.node, from, role.proof);
+  // If all followers lack parts, whole copies of a full window would delay the certificates beyond the election timeout.
+  return resume(state, nack.node, from, role.proof, lacksParts ? windowBytes(state) / 2 : Number.POSITIVE_INFINITY);
 }
 
 /**
- * Sends as many entries again as fit into one message, in the log's batches. The follower then complains about the
+ * Sends as many entries again as fit into one message, in the log's batches, and no further batch beyond `bytesMax`. The follower then complains about the
  * rest.
  */
-function resume(state: State, node: NodeId, from: LogIndex, proof: ElectionProof): Effect[] {
+function resume(state: State, node: NodeId, from: LogIndex, proof: ElectionProof, bytesMax: number): Effect[] {
   const { message } = state.config.bounds ?? wireBounds;
   let prevIndex = from;
   let prevHash = hashAtHand(state.tail, from);
@@ -151,6 +172,7 @@ function resume(state: State, node: NodeId, from: LogIndex, proof: ElectionProof
   if (segments.length === 0) return [sendAppend(state, [node], from, prevHash, undefined, proof)];
   const effects: Effect[] = [];
   for (const [i, segment] of segments.entries()) {
+    if (i > 0 && bytesOf(segments.slice(0, i + 1)) > bytesMax) break;
     effects.push(sendAppend(state, [node], prevIndex, prevHash, segment, i === 0 ? proof : undefined));
     prevIndex = lastOf(segment);
     prevHash = endHashOf(segment, prevHash);
@@ -158,6 +180,7 @@ function resume(state: State, node: NodeId, from: LogIndex, proof: ElectionProof
   return effects;
 }
 
+/** Only the first sending of a batch has hints, and goes in parts. */
 function sendAppend(
   state: State,
   to: Recipients | readonly NodeId[],
@@ -165,9 +188,9 @@ function sendAppend(
   prevHash: Digest,
   segment: Segment | undefined,
   proof: ElectionProof | undefined,
-  hints?: Uint8Array,
+  first?: { readonly hints: Uint8Array | undefined; readonly holders: readonly NodeId[] | undefined },
 ): Effect {
   const endHash = segment === undefined ? prevHash : endHashOf(segment, prevHash);
   const header: AppendHeader = { term: state.term, leader: state.config.self, prevIndex, prevHash, endHash, proof };
-  return { kind: "send", message: { kind: "append", to, header, entries: segment?.entries, hints } };
+  return { kind: "send", message: { kind: "append", to, header, entries: segment?.entries, ...first } };
 }

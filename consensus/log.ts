@@ -1,6 +1,6 @@
 /**
  * All changes of the core's log: entries are chained, appended, displaced and committed only here.
- * Source: docs/internals/replication.md, Append, Displaced suffix, Commit.
+ * Source: docs/internals/consensus.md, Append, Displaced suffix, Commit.
  */
 
 import type { Write } from "../wire/durable.ts";

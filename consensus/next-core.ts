@@ -1,6 +1,6 @@
 /**
  * The way from one configuration to the next: what a closed core still does, and the core that follows it.
- * Source: docs/internals/reconfiguration.md.
+ * Source: docs/internals/catching-up.md, Changes of the configuration.
  */
 import { isConfigurationCommand, signersOf } from "../wire/configuration.ts";
 import { sameBytes } from "../wire/types.ts";

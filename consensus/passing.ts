@@ -1,6 +1,7 @@
 /**
  * Decides for which batches a leader passes certificates to a follower that may not hear a quorum itself. The certificates replace the
- * leader's own votes, so they add no message. Source: docs/internals/replication.md, Broken links.
+ * leader's own votes, so they add no message. Such a follower also gets those batches whole (parts.ts).
+ * Source: docs/internals/consensus.md, Broken links.
  */
 import type { LogIndex, NodeId } from "../wire/types.ts";
 import type { Leader, State } from "./state.ts";
@@ -20,14 +21,15 @@ const growth = 4;
 /** Only a round without help shows that a link is back. If it is not, that round waits for about a heartbeat. */
 const batchesMax = 1024;
 
-/** A follower seems stuck at the commit index `stuckAt`, although this node, if it leads, has a certificate for `index`. */
+/** A follower seems stuck at the index `stuckAt`, although this node, if it leads, has sent it `index`. */
 export function beginPassing({ role, tail }: State, node: NodeId, stuckAt: LogIndex, index: LogIndex): void {
   if (role.kind !== "leader") return;
   const before = role.passing.get(node);
   if (before !== undefined && before.last >= index) return;
   const isAgain = before !== undefined && stuckAt <= before.last;
   const batches = isAgain ? Math.min(Math.max(1, before.batches) * growth, batchesMax) : 0;
-  role.passing.set(node, { first: index, last: isAgain ? lastIndex(tail) : index, batches, batchesLeft: batches });
+  const first = Math.min(stuckAt + 1, index) as LogIndex;
+  role.passing.set(node, { first, last: isAgain ? lastIndex(tail) : index, batches, batchesLeft: batches });
 }
 
 /** The leader has proposed a batch that ends at `index`. */
@@ -37,6 +39,11 @@ export function extendPassing(role: Leader, index: LogIndex): void {
     passing.batchesLeft--;
     passing.last = index;
   }
+}
+
+/** True if a follower will get the certificates of the next batch. */
+export function willPass({ passing }: Leader, node: NodeId): boolean {
+  return (passing.get(node)?.batchesLeft ?? 0) > 0;
 }
 
 /** True if this node leads, and passes the certificates for `index` to a follower that may lack them. */

@@ -96,6 +96,8 @@ export type Outgoing =
       readonly entries: Entries | undefined;
       /** For followers that check signatures with them. */
       readonly hints?: Uint8Array | undefined;
+      /** The recipients that get a part of it in place of the whole (parts.ts). */
+      readonly holders?: readonly NodeId[] | undefined;
     }
   | { readonly kind: "relay"; readonly to: readonly NodeId[]; readonly entries: Entries }
   | {

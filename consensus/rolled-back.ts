@@ -1,7 +1,7 @@
 /**
  * Detects that peers show messages that this node signed but does not remember: its store is an old backup, or another
  * process has its key. Everything that a node signs is durable first, so certificates with its signature never go
- * beyond its state. Source: docs/internals/consensus.md, Restart.
+ * beyond its state. Source: docs/internals/consensus.md, Rules.
  */
 import type { Certificate, ElectionProof, Endorsement, TermProof } from "../wire/types.ts";
 import type { Event } from "./protocol.ts";

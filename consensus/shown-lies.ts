@@ -1,7 +1,7 @@
 /**
  * Detects faults that only two messages together prove: a voter that elected two leaders in one term, and a leader
  * whose log contradicts a commit. They are stored as evidence and have no other effect.
- * Source: docs/internals/replication.md, Append; elections.md, Votes.
+ * Source: docs/internals/consensus.md, Append; elections.md, Votes.
  */
 import { type Proof, statementBytes } from "../wire/certificate.ts";
 import type { Evidence } from "../wire/durable.ts";

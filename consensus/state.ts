@@ -2,7 +2,7 @@
 import { type ChainRows, type Hash, rowChainer } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { committedPoint, type Durable, type Vote } from "../wire/durable.ts";
-import { type Allocate, lastOf, type Segment } from "../wire/entries.ts";
+import { type Allocate, type Entries, lastOf, type Segment } from "../wire/entries.ts";
 import type { Greeting } from "../wire/greeting.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
@@ -27,8 +27,10 @@ import type { FollowerView } from "./followers.ts";
 import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
+import type { Copies } from "./pacing/link-window.ts";
 import { createRounds, type Rounds } from "./pacing/round-time.ts";
 import type { Passing } from "./passing.ts";
+import type { AppendHeader } from "./protocol.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import type { Contact } from "./terms/pings.ts";
 import { restartTimer } from "./terms/timers.ts";
@@ -59,6 +61,8 @@ export type Config = {
   readonly throughLeaderFrom?: number;
   /** The default is `wireBounds`; tests use smaller ones. */
   readonly bounds?: Bounds;
+  /** The default is that of parts.ts; tests cut smaller batches. */
+  readonly savedBytesMin?: number;
   /** The default is that of pacing/applier-gate.ts; tests use less. */
   readonly applierBytesMax?: number;
   readonly hash: Hash;
@@ -93,6 +97,8 @@ export type Suspicion = {
   showsFromTick: number;
 };
 
+export type EarlyAppend = { readonly header: AppendHeader; readonly entries: Entries; readonly frame: Uint8Array };
+
 export type Follower = {
   readonly kind: "follower";
   /** The leader of this term, once this node has a proof of its election. */
@@ -100,6 +106,8 @@ export type Follower = {
   /** The lock point that its election rests on; the leader's log extends it. */
   readonly lock: Point | undefined;
   accepted: AcceptedAppend[];
+  /** AEs that begin beyond the end of this node's log, in the order of the leader's log. */
+  early: readonly EarlyAppend[];
   /** How far this node's log is known to be the leader's. */
   agreedIndex: LogIndex;
   /** The end of the last AE whose AER waits until earlier work is applied. */
@@ -132,11 +140,21 @@ export type Leader = {
   readonly passing: Map<NodeId, Passing>;
   /** Last index of each own uncommitted batch. */
   inFlight: LogIndex[];
+  /** The end of the newest batch that went in parts. */
+  partsIndex: LogIndex;
+  readonly copies: Copies;
   /** When the newest batch was cut. */
   cutTick: number;
   sentTick: number;
   /** When the followers that are far behind last got a heartbeat. */
   remindedTick: number;
+};
+
+export type Stall = {
+  /** How often the election timer has fired. A failed term counts as the first time. */
+  firings: number;
+  /** Each lengthens the timeouts. */
+  failedTerms: number;
 };
 
 export type Role = Follower | Candidate | Leader;
@@ -194,17 +212,15 @@ export type State = {
   firstLeaderTick: number;
   /** The last progress, or start of a term or leader: the election timer counts from here. */
   restartedTick: number;
-  /** How often the timer has fired since the last progress; at least 1 once a term has failed. */
-  backoff: number;
-  /** Terms entered since the backoff began; each lengthens the timeouts. */
-  failedTerms: number;
+  /** Present from the first sign that there is no progress, until there is some. */
+  stall: Stall | undefined;
   /** True if the term before this one ended because commands were late. */
   isAfterHandOver: boolean;
   /** Bytes that were committed lately (pacing/link-window.ts). */
   carriedBytes: number;
   readonly rounds: Rounds;
-  /** What each peer has announced, while it is connected. */
-  greetings: ReadonlyMap<NodeId, Greeting>;
+  /** What each peer has announced; undefined once its connections have closed. */
+  greetings: ReadonlyMap<NodeId, Greeting | undefined>;
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
@@ -261,8 +277,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     deadlineTick: 0,
     firstLeaderTick: 0,
     restartedTick: 0,
-    backoff: 0,
-    failedTerms: 0,
+    stall: undefined,
     isAfterHandOver: false,
     carriedBytes: 0,
     rounds: createRounds(),
@@ -294,9 +309,8 @@ function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
 }
 
 /**
- * Replaces the acknowledged index when a commit has displaced entries that this node had acknowledged in the term: the
- * term's leader signed two logs. Another AER in this term would contradict the earlier ones and make this node look
- * like a liar.
+ * Replaces the acknowledged index when a commit or a snapshot has replaced uncommitted entries that this node had
+ * acknowledged in the term. Another AER in this term could contradict the earlier ones, and make this node look like a liar.
  */
 export const nothingMore: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
@@ -312,7 +326,7 @@ export function followerOf(leader: NodeId | undefined, lock: Point | undefined, 
     shown: "",
     showsFromTick: 0,
   };
-  const log = { accepted: [], agreedIndex: none, deferred: undefined };
+  const log = { accepted: [], early: [], agreedIndex: none, deferred: undefined };
   return { kind: "follower", leader, lock, ...log, suspicion, relaysGatherUntil: 0, hasLied: false };
 }
 

@@ -26,12 +26,11 @@
  */
 
 import type { Entries } from "../wire/entries.ts";
-import { noGreeting } from "../wire/greeting.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatFor, repeatVotesIfDue } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
-import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
+import { acknowledgeDeferred, followEarly, onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
@@ -49,28 +48,30 @@ import {
   onRequestVoteResponse,
   repeatCandidacy,
 } from "./terms/election.ts";
+import {
+  awaitFirstLeader,
+  isFirstLeaderMissing,
+  isLeaderGone,
+  onDisconnected,
+  onGreeted,
+  onRefused,
+} from "./terms/leader-gone.ts";
 import { pingIfDue, updateHub, updateSeeking } from "./terms/pings.ts";
 import { countWork, watchLeader } from "./terms/suspicion.ts";
 import {
-  awaitFirstLeader,
   forgetOldTimeouts,
-  isFirstLeaderMissing,
-  isLeaderGone,
   joinOthers,
-  onDisconnected,
-  onGreeted,
+  onNoProgress,
   onPing,
-  onRefused,
   onStopping,
   onTimeout,
-  onTimerFired,
   repeatTimeout,
 } from "./terms/timeouts.ts";
 import { pauseTimer, restartTimer } from "./terms/timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
 export function step(state: State, event: Event): Effect[] {
-  const effects = [...react(state, event), ...acknowledgeDeferred(state)];
+  const effects = [...react(state, event), ...followEarly(state), ...acknowledgeDeferred(state)];
   const { pool } = state;
   if (pool.left.size > 0) {
     effects.push({ kind: "credit", room: [...pool.left] });
@@ -85,8 +86,7 @@ export function step(state: State, event: Event): Effect[] {
 
 function react(state: State, event: Event): Effect[] {
   if (event.kind === "greeted") state.greetings = new Map(state.greetings).set(event.node, event);
-  // It may come back as another version.
-  if (event.kind === "disconnected") state.greetings = new Map(state.greetings).set(event.node, noGreeting);
+  if (event.kind === "disconnected") state.greetings = new Map(state.greetings).set(event.node, undefined);
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
@@ -164,7 +164,7 @@ function onTick(state: State, lag: number): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   const isTimedOut = state.tick >= state.deadlineTick;
-  if (isTimedOut || isLeaderGone(state) || isFirstLeaderMissing(state)) effects.push(...onTimerFired(state));
+  if (isTimedOut || isLeaderGone(state) || isFirstLeaderMissing(state)) effects.push(...onNoProgress(state));
   return [...effects, ...watchLeader(state, lag), ...joinOthers(state), ...repeatTimeout(state), ...pingIfDue(state)];
 }
 

@@ -1,6 +1,6 @@
 /**
  * The two votes for a point, and who gets them. They may be sent only once what they promise is durable.
- * Source: docs/internals/replication.md, Votes through the leader.
+ * Source: docs/internals/consensus.md, Votes through the leader.
  */
 import type { Certificate, Digest, LogIndex, NodeId } from "../wire/types.ts";
 import type { VoteKind } from "./evidence-book.ts";

@@ -1,4 +1,5 @@
 /** Builds a step from its contents. The party that proposes a step and those that sign it make the same checks, with this one function. */
+import { newestRules } from "../hopper/ir/rules.ts";
 import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import type { SignedCommand } from "../state-machine/contract-command.ts";
 import { decodeDocument, flawOfSize, type Item, type Opened, positions, rootOf, sealAll } from "./items.ts";
@@ -31,7 +32,7 @@ export type Draft = {
 const noCall: CallResult = { outcome: new Uint8Array(0), payments: noPayments };
 
 export const staleText =
-  "Fault Stale: another step of this deal came first; read it, and call again with a new key, or with its number as `after`";
+  "Fault Stale: a partner has taken a step that you have not named as read; read it, and call again with its number as `after`";
 
 /** The payments always follow from this party's own run of the call. So does the item with the outcome, if the step is its own. */
 export function draftStep(own: Surroundings, by: string, proposal: Proposal, view: View): Decided<Draft> {
@@ -114,15 +115,27 @@ function runAction(
   time: number,
 ): Decided<CallResult> {
   if (action.length === 0) return { ok: true, value: noCall };
-  const contract = deal === undefined ? decodeContract(action) : deal.contract;
-  if (contract === undefined)
-    return refusal("malformed", deal === undefined ? "the contract is malformed" : "this deal has no contract");
-  if (!own.allows(contract))
-    return refusal(
-      "refused",
-      `the contract ${contract.hash.slice(0, 16)} is not allowed; allow it with juno deal allow`,
-    );
-  if (deal === undefined) return { ok: true, value: noCall };
+  if (deal === undefined) return checkOpening(own, action);
+  if (deal.contract === undefined) return refusal("malformed", "this deal has no contract");
+  if (!own.allows(deal.contract)) return notAllowed(deal.contract.hash);
   const ran = own.tryCall(deal, { payload: action, by, time });
   return ran.ok ? ran : refusal("refused", ran.reason);
+}
+
+/** The hash of a contract does not cover its rules, so a partner could otherwise choose rules with known faults. */
+function checkOpening(own: Surroundings, action: Uint8Array): Decided<CallResult> {
+  const contract = decodeContract(action);
+  if (contract === undefined) return refusal("malformed", "the contract is malformed");
+  if (contract.rules !== newestRules)
+    return refusal(
+      "refused",
+      `it opens deals under rules ${newestRules}, not ${contract.rules}; upgrade the gateway with the older version of Juno`,
+    );
+  if (!own.allows(contract)) return notAllowed(contract.hash);
+  if (own.allows(contract, newestRules)) return { ok: true, value: noCall };
+  return refusal("refused", "the contract was allowed under older rules; allow it again with juno deal allow");
+}
+
+function notAllowed(hash: string): Refusal {
+  return refusal("refused", `the contract ${hash.slice(0, 16)} is not allowed; allow it with juno deal allow`);
 }

@@ -6,7 +6,7 @@
  */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
-import { rulesOf } from "../hopper/ir/rules.ts";
+import { newestRules, rulesOf } from "../hopper/ir/rules.ts";
 import { bytesOfHex } from "../hopper/run/codec/canonical.ts";
 import { decodeUtf8 } from "../hopper/run/codec/utf8.ts";
 import { moduleNamed } from "../hopper/run/machine.ts";
@@ -29,20 +29,20 @@ import { hashForm, type Sha256 } from "./items.ts";
 import { callGasMax, contractBytesMax, modulesMax, stateBytesMax } from "./limits.ts";
 import { flawOfPayEvent, paymentsOf } from "./payments.ts";
 
-/** The item of an opening, as JSON. A deal keeps its rules, whatever the cluster turns on later. */
+/** The item of an opening, as JSON. A new deal gets the newest rules and keeps them, whatever its cluster's rules are. */
 export type DealContract = {
   readonly rules: number;
   /** The path and the hash of the last module, whose commands the parties call. */
   readonly path: string;
   readonly hash: string;
-  /** Says that `@name` means the same as in public calls. Openings before version 0.6 lack it, and those versions ignore it. */
+  /** Says that `@name` means the same as in public calls. Openings from before version 0.6 lack it. */
   readonly names?: "members" | undefined;
   /** Each follows its imports. */
   readonly modules: readonly { readonly path: string; readonly source: string }[];
 };
 
-/** The only rules of deals so far. */
-export const dealRules = 4;
+/** No stored deal has older rules. */
+const firstRules = 4;
 
 export type PrivateMachine = {
   readonly contracts: Contracts;
@@ -74,7 +74,7 @@ export function decodeContract(bytes: Uint8Array): DealContract | undefined {
     const { rules, path, hash, modules } = read;
     const texts = [path, hash, ...modules.flatMap((one) => [one.path, one.source])];
     const isValid = texts.every((one) => typeof one === "string") && hashForm.test(hash);
-    return isValid && rules === dealRules && modules.length <= modulesMax ? read : undefined;
+    return isValid && Number.isInteger(rules) && rules >= firstRules && modules.length <= modulesMax ? read : undefined;
   } catch {
     return undefined;
   }
@@ -88,7 +88,8 @@ function refuse(reason: string): Checked<never> {
 export function openMachine(sha256: Sha256, item: Uint8Array, snapshot?: Uint8Array): Checked<PrivateMachine> {
   const contract = decodeContract(item);
   if (contract === undefined)
-    return refuse(`a contract has rules ${dealRules}, and at most ${modulesMax} modules of ${contractBytesMax} bytes`);
+    return refuse(`a contract has at most ${modulesMax} modules of ${contractBytesMax} bytes`);
+  if (contract.rules > newestRules) return refuse(`it needs rules ${contract.rules}; install a newer version of Juno`);
   const signatures = { cluster: new Uint8Array(32), verify: () => false };
   const options = { sha256, rules: rulesOf(contract.rules), signatures };
   const made = snapshot === undefined ? publishAll(contract, options) : importContracts(snapshot, options);
@@ -124,7 +125,7 @@ export function applyCall(machine: PrivateMachine, call: PrivateCall, outcome: U
   return ran.ok && sameBytes(ran.value.outcome, outcome);
 }
 
-/** Runs a call, and takes its changes back unless its outcome is `keepIf`. In steps that version 0.4 took, imports did not pay. */
+/** Runs a call, and takes its changes back unless its outcome is `keepIf`. Steps stored by version 0.4 lack the payments of imports. */
 export function tryCall(
   machine: PrivateMachine,
   { payload, by, time }: PrivateCall,

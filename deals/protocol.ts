@@ -89,7 +89,8 @@ export type Surroundings = {
   readonly disk: Disk;
   /** Undefined unless this party has accepted that one's card. */
   readonly partner: (party: string) => { readonly name: string; readonly bytesMax: number } | undefined;
-  readonly allows: (contract: NonNullable<Deal["contract"]>) => boolean;
+  /** With `rules`, only if the party has checked its copy under these rules. */
+  readonly allows: (contract: NonNullable<Deal["contract"]>, rules?: number) => boolean;
   /** Runs a call on the state at the deal's head. */
   readonly tryCall: (deal: Deal, call: PrivateCall) => Checked<CallResult>;
 };
@@ -112,8 +113,7 @@ export type Decided<T> = { readonly ok: true; readonly value: T } | Refusal;
 
 /** The end of a request. While a step is pending, there is none yet. */
 export type Verdict =
-  | { readonly effect: "done"; readonly head: string }
-  | (Refusal & { readonly effect: "never" | "unknown" });
+  { readonly effect: "done"; readonly head: string } | (Refusal & { readonly effect: "never" | "unknown" });
 
 /** An opening names its parties, and a later step its deal. */
 export type Target = { readonly parties: readonly string[] } | { readonly deal: string; readonly before: string };

@@ -2,7 +2,7 @@
  * Makes sure that the gateway knows the latest change of the members before it replaces a name by a key. Its copy may be old although
  * its connections are open, so its client asks the validators (client/core/member-check.ts).
  *
- * Rule  without their answer, a call with a name is refused. A read gets a warning, since reads have to work while the cluster is down
+ * Rule  without their answer, a call with a name is refused, and so is a read without `stale`
  */
 import { behindMs } from "../consensus/catch-up/limits.ts";
 import { oldAnswerWarning } from "../sdk/old-answers.ts";
@@ -10,6 +10,7 @@ import type { Answer, ServedRoute } from "./http/route.ts";
 import { addWarningToHeader } from "./http/warnings.ts";
 import { atLeastMs, lagMs } from "./limits.ts";
 import { waitForReplica } from "./replica/fresh-reads.ts";
+import { allowsStale, outOfDate } from "./replica/progress.ts";
 import type { Replica } from "./replica/replica.ts";
 import { waitFor } from "./wait-for.ts";
 
@@ -58,19 +59,22 @@ export function requireCurrentMembers(source: MemberSource, signal?: AbortSignal
   return untilMembersAreCurrent(source, (waitedMs) => waitedMs < atLeastMs, signal);
 }
 
-/** For reads, which have to work without the validators: a gateway that knows that it is cut off does not wait for them. */
+/** For reads: a gateway that knows that it is cut off does not wait for them. */
 export async function doubtAboutMembers(source: MemberSource, signal?: AbortSignal): Promise<string | undefined> {
   const isPatient = (waitedMs: number): boolean => waitedMs < behindMs && source.progress().doubt === undefined;
   return source.progress().doubt ?? (await untilMembersAreCurrent(source, isPatient, signal));
 }
 
-/** Reads once the members are current, or else says that the answer may be old. */
+/** Reads once the members are current. Otherwise it refuses, or with `mayBeStale` says that the answer may be old. */
 export async function readWithMembers(
   source: MemberSource,
-  signal: AbortSignal,
+  { signal, mayBeStale }: { readonly signal: AbortSignal; readonly mayBeStale: boolean },
   read: () => Promise<Answer>,
 ): Promise<Answer> {
+  // A gateway that has just started is still connecting.
+  if (!mayBeStale) await waitForReplica(source, () => source.progress().doubt === undefined, lagMs, signal);
   const doubt = await doubtAboutMembers(source, signal);
+  if (doubt !== undefined && !mayBeStale) return outOfDate(doubt, source.progress());
   const answer = await read();
   return doubt === undefined || answer.status >= 500 ? answer : addWarningToHeader(answer, oldAnswerWarning(doubt));
 }
@@ -80,12 +84,15 @@ const memberPaths = ["/v1/members", "/v1/changes"];
 /** A name, alone or in JSON, which may write any character as an escape. */
 const nameInParameter = /(^|")(@|\\u0040)/;
 
-/** Makes a read that lists the members, or has a name in a parameter, wait for the latest change or else say that it may be old. */
+/** Makes a read that lists the members, or has a name in a parameter, wait for the latest change. */
 export function withCurrentMembers<R extends ServedRoute>(route: R, source: MemberSource): R {
   const handle: ServedRoute["handle"] = async (call) => {
     const usesMembers =
       memberPaths.includes(route.path) || call.search.values().some((value) => nameInParameter.test(value));
-    return usesMembers ? readWithMembers(source, call.signal, async () => route.handle(call)) : route.handle(call);
+    if (!usesMembers) return route.handle(call);
+    // Proofs of past entries need the changes, however old. Signers refuse them by the warning.
+    const mayBeStale = allowsStale(call) || route.path === "/v1/changes";
+    return readWithMembers(source, { signal: call.signal, mayBeStale }, async () => route.handle(call));
   };
   return { ...route, handle };
 }

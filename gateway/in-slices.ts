@@ -26,7 +26,7 @@ export async function eachInSlices<T>(items: Iterable<T>, act: (item: T) => void
 
 /** The result of the steps, which run in the same slices. */
 export async function runInSlices<T>(steps: Stages<T>): Promise<T> {
-  for (let until = performance.now() + applyMs; ; ) {
+  for (let until = performance.now() + applyMs; ;) {
     const step = steps.next();
     if (step.done) return step.value;
     if (performance.now() < until) continue;

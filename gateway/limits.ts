@@ -19,7 +19,8 @@ export const headerBytesMax: number = 16 * 1024;
 export const requestMs = 30_000;
 /** The pause after a failed start with a new key or state. An attempt may take half a second of a processor. */
 export const restartMs = 3_000;
-export const connectionsMax = 1024;
+/** Files that are kept free for the connections to nodes and partners. */
+export const outgoingFiles = 32;
 /** Open streams, which are answers without an end. */
 export const streamsMax = 256;
 
@@ -124,7 +125,7 @@ export const rowsPerPageMax = 1_000;
 export const rowsLookedMax = 10_000;
 /** Lines in one page of a statement. */
 export const linesPerPageMax = 10_000;
-/** Estimated bytes of the old values that are kept for `at`: some 100,000 changes of `std/money.purse`. */
+/** Estimated bytes of the old values that are kept for listings: some 100,000 changes of `std/money.purse`. */
 export const pastBytesMax: number = 48 * 1024 * 1024;
 /** Readers that go through the pages of an earlier state: their number, the old values of all of them, and their longest pause. */
 export const viewsMax = 32;

@@ -5,7 +5,7 @@ import type { Trust } from "../cluster/replica/known-log.ts";
 import { because } from "../config/files/because.ts";
 import { idleSecondsDefault } from "../config/gateway-config.ts";
 import { formatHttpAddress } from "../config/http-address.ts";
-import { anyone, nobody } from "./callers/callers.ts";
+import { closeCallers, identify, openCallers } from "./callers/callers.ts";
 import { serve } from "./http/server.ts";
 import { withoutNodes } from "./replica/history/follow-files.ts";
 import { companionsIn, linkFile, moveDatabase, resultsName } from "./replica/history/volume-files.ts";
@@ -17,12 +17,14 @@ type Options = Trust & {
   /** The volume with the last entries. */
   readonly newest: string;
   readonly port: number;
+  /** Without it, only this user and root are answered. */
+  readonly token: string | undefined;
   readonly warn: (text: string) => void;
 };
 
 /** Resolves when all can be answered. Throws an error of one line. */
 export async function serveOffline(options: Options): Promise<AsyncDisposable & { readonly url: string }> {
-  const { data, newest, port, warn } = options;
+  const { data, newest, port, token, warn } = options;
   for (const name of companionsIn(newest)) linkFile(join(newest, name), join(data, name));
   moveDatabase(join(newest, resultsName), join(data, resultsName));
   await using opened = new AsyncDisposableStack();
@@ -37,13 +39,14 @@ export async function serveOffline(options: Options): Promise<AsyncDisposable & 
     Promise.reject(new Error("this needs the validators, and the gateway is offline"));
   // The imported history is all that there is.
   const askMembersIndex = async (): Promise<number> => 0;
+  const callers = opened.adopt(await openCallers({}, undefined, warn), closeCallers);
   const host = "127.0.0.1";
   const server = await serve({
     address: { host, port },
     guards: { host, scheme: "http", hosts: [], origins: [] },
     idleMs: idleSecondsDefault * 1000,
     tls: undefined,
-    identify: async () => ({ ...nobody, name: anyone, scopes: "all" }),
+    identify: (request) => identify(callers, token, request),
     routes: [
       ...memberRoutes(replica),
       ...replicaRoutes(replica, { query: refuse, completeReceipt: refuse }, askMembersIndex),

@@ -20,7 +20,7 @@ import { keyGauges, type Metrics, metricsText, stallGauges } from "./metrics.ts"
 import { statusReader } from "./node-status.ts";
 import type { Files } from "./read-files.ts";
 import { knownIndexOf } from "./replica/fresh-reads.ts";
-import { entriesBehind, progressGauges, replicaHealth, reportingLag } from "./replica/progress.ts";
+import { entriesBehind, progressGauges, replicaHealth, reportingLag, reportingLagIfStale } from "./replica/progress.ts";
 import type { ReplicaLink } from "./replica/replica-link.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
@@ -104,9 +104,11 @@ export function routesOf({
         floods: gateway.flood,
         commitIndex: () => Math.max(knownIndexOf(replica), client.seenIndex()),
         behind: () => entriesBehind(replica.progress()),
+        doubt: () => replica.progress().doubt,
+        readOnly: () => replica.newest().configuration.readOnly,
       },
     ),
-    ...memberRoutes(replica).map((route) => reportingLag(withCurrentMembers(route, replica), replica.progress)),
+    ...memberRoutes(replica).map((route) => reportingLagIfStale(withCurrentMembers(route, replica), replica.progress)),
     // Without the cluster, a deal has a warning of its own, which says where its copy ends.
     ...dealRoutes(deals, refusal).map((route) =>
       reportingLag(route, () => ({ ...replica.progress(), doubt: undefined })),

@@ -19,6 +19,7 @@ import { isTemporary } from "../config/files/encrypted-key.ts";
 import { unreadableKey } from "../config/files/next-key.ts";
 import { type GatewayConfig, idleSecondsDefault, keyDefaults } from "../config/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../config/http-address.ts";
+import { flawOfServiceFiles, openFilesLimit } from "../config/open-files.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { junoVersion } from "../config/version.ts";
@@ -92,6 +93,8 @@ export async function startGateway(
   config: GatewayConfig,
   given: Surroundings,
 ): Promise<{ readonly ok: true; readonly value: RunningGateway } | Refused> {
+  const lack = flawOfServiceFiles(openFilesLimit());
+  if (lack !== undefined) return { ok: false, reason: lack, configuration: true };
   const callers = await openCallers(config, given.source, (text) => given.onNote("warn", text));
   const surroundings: Lasting = { ...given, callers, server: {} };
   const start = (): Promise<Attempt> => startOnce(config, surroundings);
@@ -141,7 +144,7 @@ async function startUntilItWorks(
   mayRetry: (refused: Refused) => boolean,
   { onNote, signal }: Pick<Surroundings, "onNote" | "signal">,
 ): Promise<Attempt> {
-  for (let reported = ""; ; ) {
+  for (let reported = ""; ;) {
     const next = await start();
     if (next.ok || !mayRetry(next)) return next;
     if (next.reason !== reported)
@@ -223,7 +226,7 @@ async function startOnce(config: GatewayConfig, { env, onNote, onAccess, callers
   const serving: ServerOptions = {
     ...placeOf(config),
     cluster: Buffer.from(commands.cluster).toString("hex"),
-    identify: async (headers) => deals.identify(headers) ?? identify(callers, files.value.token, headers),
+    identify: async (request) => deals.identify(request.headers) ?? identify(callers, files.value.token, request),
     onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
     routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
     onAnswered: ({ route, status, ms }) => countRequest(metrics, route, status, ms),

@@ -24,13 +24,13 @@ export function createScratchFile(path: string): ScratchFile {
   };
   return {
     write: (at, bytes) => {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += writeSync(opened(), bytes, done, bytes.length - done, at + done);
       }
     },
     read: (at, length) => {
       const bytes = new Uint8Array(length);
-      for (let done = 0; done < length; ) {
+      for (let done = 0; done < length;) {
         const read = readSync(opened(), bytes, done, length - done, at + done);
         if (read === 0) throw new Error(`${path}: ${length} bytes at ${at} were never written`);
         done += read;

@@ -2,11 +2,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import type { FastEngine } from "./one-verdict.ts";
 
-/** DER of a SubjectPublicKeyInfo with Ed25519, up to the key (RFC 8410 §4); Node 24 takes no raw keys. */
-const publicPrefix: Buffer = Buffer.from("302a300506032b6570032100", "hex");
-/** DER of a PrivateKeyInfo with Ed25519, up to the seed (RFC 8410 §7). */
-const secretPrefix: Buffer = Buffer.from("302e020100300506032b657004220420", "hex");
-
 /**
  * Number of cached public keys; the oldest gives way. Creating a KeyObject takes 8 µs, a tenth of a check. A cluster
  * uses fewer keys than this.
@@ -32,15 +27,14 @@ export const opensslEngine: FastEngine = {
 
 /** Unlike the reference, OpenSSL computes no tables first, which would take 50 ms at each start. */
 export function derivePublicKey(secretSeed: Uint8Array): Uint8Array {
-  const encoded = createPublicKey(secretKeyObject(secretSeed)).export({ format: "der", type: "spki" });
-  return Uint8Array.from(encoded.subarray(publicPrefix.length));
+  return Uint8Array.from(createPublicKey(secretKeyObject(secretSeed)).export({ format: "raw-public" }));
 }
 
 function publicKeyObject(publicKey: Uint8Array): KeyObject {
   const name = Buffer.from(publicKey.buffer, publicKey.byteOffset, publicKey.length).toString("latin1");
   const known = publicKeys.get(name);
   if (known !== undefined) return known;
-  const key = createPublicKey({ key: Buffer.concat([publicPrefix, publicKey]), format: "der", type: "spki" });
+  const key = createPublicKey({ key: Buffer.from(publicKey), format: "raw-public", asymmetricKeyType: "ed25519" });
   const oldest = publicKeys.size < keysMax ? undefined : publicKeys.keys().next().value;
   if (oldest !== undefined) publicKeys.delete(oldest);
   publicKeys.set(name, key);
@@ -51,7 +45,8 @@ function secretKeyObject(secretSeed: Uint8Array): KeyObject {
   if (secretSeed.length !== 32) throw new RangeError(`a secret seed has 32 bytes, not ${secretSeed.length}`);
   const known = secretKeys.get(secretSeed);
   if (known?.seed.equals(secretSeed)) return known.key;
-  const key = createPrivateKey({ key: Buffer.concat([secretPrefix, secretSeed]), format: "der", type: "pkcs8" });
-  secretKeys.set(secretSeed, { seed: Buffer.from(secretSeed), key });
+  const seed = Buffer.from(secretSeed);
+  const key = createPrivateKey({ key: seed, format: "raw-private", asymmetricKeyType: "ed25519" });
+  secretKeys.set(secretSeed, { seed, key });
   return key;
 }

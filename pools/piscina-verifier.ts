@@ -3,6 +3,7 @@ import { extname } from "node:path";
 import type { Piscina } from "piscina";
 import type { EngineName } from "./engine.ts";
 import { inLane, LaneQueue } from "./lane-queue.ts";
+import { countPoolThreads, countTask } from "./pool-times.ts";
 import { emptyBatch, sharedBatch } from "./shared-batch.ts";
 import {
   assertBatch,
@@ -53,6 +54,7 @@ export async function startPiscinaVerifier(config: PiscinaVerifierConfig): Promi
 export async function startVerifierPool(config: PiscinaVerifierConfig): Promise<VerifierPool> {
   const queue = new LaneQueue();
   const threads: VerifierPool = { config, queue, pool: createPool(config, queue), open: 0, failure: undefined };
+  countPoolThreads(threads.pool.threads);
   // If a thread dies while it works, its task is rejected. If it dies while idle, only this event reports it.
   threads.pool.on("error", (error: Error) => {
     threads.failure = error;
@@ -90,7 +92,7 @@ export function verifierOn(threads: VerifierPool, afterClose = async (): Promise
 function createPool({ engine, name, threads }: PiscinaVerifierConfig, queue: LaneQueue): VerifierPool["pool"] {
   const workerData: VerifyWorkerData = { engine, name };
   const file = new URL(`./verify-worker${extname(import.meta.filename)}`, import.meta.url);
-  return createThreadPool({ file, name: "verifyTask", threads, workerData, queue });
+  return createThreadPool({ file, name: "verifyTask", threadName: name, threads, workerData, queue });
 }
 
 /** An empty task, which shows whether a thread could load its engine. */
@@ -145,7 +147,8 @@ async function runTask({ threads, count }: State, task: VerifyTask, lane: Lane):
     count.tasks += 1;
     count.checks += reply.checkReached - task.checkStart;
     count.leaves += task.leafEnd - task.leafStart;
-    count.busyMs += reply.busyMs;
+    count.busyMs += reply.time.busyMs;
+    countTask(reply.time);
     return reply.checkReached;
   } finally {
     threads.open -= 1;

@@ -1,4 +1,5 @@
 /** Copies a batch into memory that threads share. */
+import { sharedMemory } from "./shared-memory.ts";
 import type { SignatureBatch } from "./signature-batch.ts";
 
 export const emptyBatch: SignatureBatch = {
@@ -21,14 +22,14 @@ export function sharedBatch({ data, checks, keys, leaves, hints }: SignatureBatc
 
 function sharedBytes(bytes: Uint8Array): Uint8Array {
   if (bytes.buffer instanceof SharedArrayBuffer) return bytes;
-  const copy = new Uint8Array(new SharedArrayBuffer(bytes.byteLength));
+  const copy = new Uint8Array(sharedMemory(bytes.byteLength));
   copy.set(bytes);
   return copy;
 }
 
 function sharedNumbers(numbers: Uint32Array): Uint32Array {
   if (numbers.buffer instanceof SharedArrayBuffer) return numbers;
-  const copy = new Uint32Array(new SharedArrayBuffer(numbers.byteLength));
+  const copy = new Uint32Array(sharedMemory(numbers.byteLength));
   copy.set(numbers);
   return copy;
 }

@@ -1,5 +1,7 @@
 /** Builds one batch from several messages, in one allocation. */
+
 import { hintBytes } from "../wire/hints.ts";
+import { sharedMemory } from "./shared-memory.ts";
 import { numbersPerCheck, numbersPerLeaf, type SignatureBatch } from "./signature-batch.ts";
 
 type BuiltBatch = {
@@ -106,7 +108,7 @@ export class SignatureBatchBuilder {
     const hintsStart = keysStart + this.#keys.length * 32;
     const dataStart = hintsStart + (this.#hints.length > 0 ? this.checkCount * hintBytes : 0);
     const bytes = dataStart + this.#dataBytes;
-    const buffer = this.#memory === "shared" ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
+    const buffer = this.#memory === "shared" ? sharedMemory(bytes) : new ArrayBuffer(bytes);
     const checks = new Uint32Array(buffer, 0, this.#checks.length);
     const leaves = new Uint32Array(buffer, leavesStart, this.#leaves.length);
     const keys = new Uint8Array(buffer, keysStart, this.#keys.length * 32);

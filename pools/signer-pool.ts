@@ -99,7 +99,13 @@ async function startPool(threads: number): Promise<Pool | undefined> {
     const file = new URL(`./sign-worker${extname(import.meta.filename)}`, import.meta.url);
     if (!existsSync(file)) return undefined;
     const { createThreadPool } = await import("./thread-pool.ts");
-    pool = createThreadPool<SignTask, Uint8Array>({ file, name: "signTask", threads, workerData: undefined });
+    pool = createThreadPool<SignTask, Uint8Array>({
+      file,
+      name: "signTask",
+      threadName: "juno/sign",
+      threads,
+      workerData: undefined,
+    });
     // A thread that ends rejects its task, which is then signed here.
     pool.on("error", () => undefined);
     await pool.run(taskOf(new Uint8Array(32), []));

@@ -3,6 +3,10 @@
  *
  * It follows ZIP-215 by construction. The reference only decides on messages that are too large for its memory. A
  * native engine signs, and checks signatures under keys that are used once and have no tables here.
+ *
+ * A batch shares the doublings of all its points. Half of the remaining cost is the square root that decodes R, so a
+ * leader passes its result on as a hint. The engine needs relaxed SIMD and a fused multiply-add; on other processors
+ * it checks one by one with libsodium. Tests: test/pools/simd.test.ts, and fuzz-engines.ts next to it.
  */
 import { hintBytes } from "../wire/hints.ts";
 import { type BatchEquation, createBatchEquation } from "./batch-equation.ts";

@@ -17,7 +17,7 @@ const signature = new Uint8Array(64);
 
 export const sodiumEngine: FastEngine = {
   name: "sodium",
-  accepts: (given, message, publicKey) => sodium.crypto_sign_verify_detached(given, message, publicKey),
+  accepts: sodium.crypto_sign_verify_detached,
   sign: (message, secretSeed) => {
     sodium.crypto_sign_detached(signature, message, secretKey(secretSeed));
     return signature.slice();

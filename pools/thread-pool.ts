@@ -1,13 +1,16 @@
 /** Creates a Piscina pool with a fixed number of threads. */
+import workerThreads, { type WorkerOptions } from "node:worker_threads";
 import { Piscina } from "piscina";
 import type { LaneQueue } from "./lane-queue.ts";
-import { threadMemory } from "./thread-memory.ts";
+import { threadOptions } from "./thread-options.ts";
 
 type ThreadPoolConfig = {
   /** The threads' module. Node strips no types below node_modules, so its extension has to be that of the caller's file. */
   readonly file: URL;
   /** The module's export that handles a task. */
   readonly name: string;
+  /** The name of all threads in Node's inspector and trace events. */
+  readonly threadName: string;
   readonly threads: number;
   readonly workerData: unknown;
   /** Default: tasks run in the order of their arrival. */
@@ -16,9 +19,23 @@ type ThreadPoolConfig = {
 
 /** Throws if the system refuses a thread. */
 export function createThreadPool<Task, Reply>(config: ThreadPoolConfig): Piscina<Task, Reply> {
-  const { file, name, threads, workerData, queue } = config;
+  // Node.js names a thread only in its constructor, and Piscina has no option for that. It starts all threads in this call.
+  const { Worker } = workerThreads;
+  workerThreads.Worker = class extends Worker {
+    constructor(file: string | URL, options?: WorkerOptions) {
+      super(file, { ...options, name: config.threadName });
+    }
+  };
+  try {
+    return startPiscina(config);
+  } finally {
+    workerThreads.Worker = Worker;
+  }
+}
+
+function startPiscina<Task, Reply>({ file, name, threads, workerData, queue }: ThreadPoolConfig): Piscina<Task, Reply> {
   return new Piscina<Task, Reply>({
-    resourceLimits: threadMemory,
+    ...threadOptions,
     filename: file.href,
     name,
     minThreads: threads,

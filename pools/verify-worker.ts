@@ -6,9 +6,12 @@
  * Owns  its engine
  * Rule  a task stops after `taskCpuMsMax` and one more call of its engine, so that votes never wait long
  */
+
 import { threadId, workerData } from "node:worker_threads";
 import { type EngineName, loadEngine } from "./engine.ts";
 import { nameThread } from "./name-thread.ts";
+import type { TaskTime } from "./pool-times.ts";
+import { countSharedIn } from "./shared-memory.ts";
 import type { BatchVerdict, SignatureBatch } from "./signature-batch.ts";
 import { hashLeaf, verifyChecks } from "./verify-batch.ts";
 
@@ -26,7 +29,7 @@ export type VerifyTask = {
 
 /** `checkReached` is the task's `checkEnd`, or less if its time ran out. Leaves are always finished. */
 export type VerifyReply =
-  | { readonly ok: true; readonly checkReached: number; readonly busyMs: number }
+  | { readonly ok: true; readonly checkReached: number; readonly time: TaskTime }
   | { readonly ok: false; readonly reason: string };
 
 /**
@@ -42,6 +45,7 @@ nameThread(`${name}-${threadId}`);
 /** The function that Piscina calls for each task. The thread is ready when the promise resolves. */
 export const verifyTask: Promise<(task: VerifyTask) => VerifyReply> = loadEngine(engineName).then(
   (engine) => (task: VerifyTask) => {
+    countSharedIn(task);
     const start = performance.now();
     const cpuStart = process.threadCpuUsage();
     for (let number = task.leafStart; number < task.leafEnd; number++) hashLeaf(task.batch, number, task.verdict);
@@ -51,7 +55,7 @@ export const verifyTask: Promise<(task: VerifyTask) => VerifyReply> = loadEngine
       reached = verifyChecks(engine, task.batch, reached, task.checkEnd, task.verdict);
       if (performance.now() - start > taskCpuMsMax && cpuMsSince(cpuStart) > taskCpuMsMax) break;
     }
-    return { ok: true, checkReached: reached, busyMs: performance.now() - start };
+    return { ok: true, checkReached: reached, time: { threadId, busyMs: performance.now() - start, cpu: cpuStart } };
   },
   // Errors are returned as values: an Error loses its name and fields between threads.
   (error: unknown) => () => ({ ok: false, reason: error instanceof Error ? error.message : String(error) }),

@@ -12,29 +12,16 @@ fi
 pinned=node_modules/node/bin/node
 # npm's scripts and npx also find Node.js through this link.
 link=node_modules/.bin/node
-fallback=node_modules/.fallback-node
 
-# True if this Node.js runs, and is at least 24.7. The package runs on 24.4, but a checkout does not translate `await using`, with which
-# 24.4 leaves a client open, so that verbs never end.
+# True if this Node.js runs, and is as new as `engines` of package.json demands.
 is_supported() {
-  "$1" -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major * 1000 + minor >= 24007 ? 0 : 1)' 2>/dev/null
+  "$1" -e 'process.exit(Number.parseInt(process.versions.node, 10) >= 26 ? 0 : 1)' 2>/dev/null
 }
 
-# Node.js 24 needs fewer system libraries than the pinned version.
-fetch_fallback() {
-  rm -rf "$fallback" && mkdir "$fallback" &&
-    echo '{ "dependencies": { "node": "24.24.0" }, "allowScripts": { "node": true } }' >"$fallback/package.json" &&
-    npm install --prefix "./$fallback" --no-audit --no-fund --loglevel=error >/dev/null
-}
-
-# Links the machine's own Node.js if it is new enough, and otherwise Node.js 24.
-link_other_node() {
+# Links the machine's own Node.js if it is new enough.
+link_own_node() {
   mkdir -p node_modules/.bin && rm -f "$link" && hash -r
-  if is_supported node; then
-    ln -sf "$(node -p process.execPath)" "$link"
-  else
-    [ -e "$pinned" ] && fetch_fallback && is_supported "$fallback/$pinned" && ln -sf "../../$fallback/$pinned" "$link"
-  fi
+  is_supported node && ln -sf "$(node -p process.execPath)" "$link"
 }
 
 choose_node() {
@@ -44,14 +31,14 @@ choose_node() {
     return
   fi
   case "$error" in *libatomic.so*) advice=" To use it, install libatomic1 (Debian, Ubuntu) or libatomic (Fedora)." ;; esac
-  if is_supported "$link" || link_other_node; then
+  if is_supported "$link" || link_own_node; then
     error=${error%%$'\n'*}
     echo "Using Node.js $("$link" --version), since the pinned version cannot run here (${error##*bin/node: }).$advice" >&2
     return
   fi
   echo "$error" >&2
   if [ -e "$pinned" ]; then
-    echo "The pinned Node.js cannot run on this system.$advice Juno also runs on your system's own Node.js, from 24.7 on." >&2
+    echo "The pinned Node.js cannot run on this system.$advice Juno also runs on your system's own Node.js, from version 26 on." >&2
   else
     echo "The pinned Node.js is not installed. npm downloads it in an install script; to allow that, set npm_config_ignore_scripts=false, delete node_modules, and run this again." >&2
   fi

@@ -81,9 +81,8 @@ const { text, number, object } = kinds;
 const ofBook = { keeper: (value: unknown) => text(value) || object(value), atLeast: number };
 const ofPeriod = { ...ofBook, month: text, from: text, to: text };
 
-/** Every option changes the figures, so a misspelt one is refused. */
 function namesOf(known: Readonly<Record<string, Fits>>): Names {
-  return { known, strict: Object.keys(known) };
+  return { known, isRead: true };
 }
 
 export function booksOf(gateway: Gateway): Books {
@@ -92,8 +91,8 @@ export function booksOf(gateway: Gateway): Books {
     known: Readonly<Record<keyof Options, Fits>>,
     read: (options: Options) => Promise<T>,
   ): Promise<T> {
-    const warnings = checkOptions(options, namesOf(known));
-    return warned(await read(copyOf(knownPart(options, { known }))), warnings);
+    checkOptions(options, namesOf(known));
+    return await read(copyOf(knownPart(options, { known })));
   }
   return {
     list: (options = {}) =>

@@ -5,6 +5,7 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { base64 } from "@scure/base";
 import { typedOutcome } from "../state-machine/typed-outcome.ts";
 import { trailerOf } from "../wire/answer-trailer.ts";
 import { leafHash } from "../wire/chain.ts";
@@ -13,7 +14,6 @@ import { faultyMax } from "../wire/quorum.ts";
 import type { Refusal } from "../wire/refusal.ts";
 import { createResponseReader } from "../wire/response-reader.ts";
 import type { Checked } from "../wire/types.ts";
-import { bytesOfBase64 } from "./base64.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { type Members, membersOf, validatorsOf } from "./members.ts";
 import { readOutcome } from "./outcome.ts";
@@ -33,7 +33,7 @@ export function checkAnswers(
 ): Checked<Result> {
   try {
     const members = membersOf(genesis, changes);
-    const envelope = signed === undefined ? undefined : bytesOfBase64(signed);
+    const envelope = signed === undefined ? undefined : base64.decode(signed);
     const agreed = members.ok ? agreementOf(members.value, { client, request, envelope }, answers) : members;
     if (!agreed.ok) return agreed;
     const { index, nodes, outcome } = agreed.value;
@@ -71,7 +71,7 @@ function agreementOf(
   const reader = createResponseReader(cluster);
   const claims = new Map<string, Set<number>>();
   for (const answer of answers) {
-    const frame = bytesOfBase64(answer);
+    const frame = base64.decode(answer);
     const key = reader.read(frame) ? validators.get(reader.node) : undefined;
     if (key === undefined || reader.client !== client)
       return { ok: false, reason: "not a validator's answer to this client" };

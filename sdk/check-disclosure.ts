@@ -4,9 +4,11 @@
  *     const checked = checkDisclosure(genesis, JSON.parse(await readFile("proof.json", "utf8")));
  *     if (checked.ok) for (const { name, content } of checked.value.steps[0].documents) console.log(name, content.length);
  *
- * Source: docs/internals/deals.md.
+ * Source: docs/clients/deals.md.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
+import { base64 } from "@scure/base";
 import { type Document, decodeDocument, hashForm, kindAt, positions, rootOf, sealOf } from "../deals/items.ts";
 import {
   dealModuleHash,
@@ -20,7 +22,6 @@ import { type JsonValue, memberOf } from "../hopper/json/interface.ts";
 import { open } from "../wire/envelope.ts";
 import { signatureInput } from "../wire/signature-input.ts";
 import type { Checked } from "../wire/types.ts";
-import { base64Of, bytesOfBase64 } from "./base64.ts";
 import { checkReceipt, type Receipt } from "./check-receipt.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { membersOf } from "./members.ts";
@@ -91,14 +92,6 @@ function mustHaveOnly(object: object, names: readonly string[]): void {
   );
 }
 
-/** Several texts decode to the same bytes; only one of them counts. */
-function exactBytes(text: string): Uint8Array {
-  const bytes = bytesOfBase64(text);
-  const tail = bytes.subarray(3 * Math.floor((bytes.length - 1) / 3));
-  must(text.length === 4 * Math.ceil(bytes.length / 3) && text.endsWith(base64Of(tail)), "it has irregular base64");
-  return bytes;
-}
-
 function isOfForm(form: RegExp, text: unknown): boolean {
   return typeof text === "string" && form.test(text);
 }
@@ -108,7 +101,8 @@ export function checkDisclosure(genesis: GenesisFile, disclosure: Disclosure): C
   try {
     must(disclosure.disclosure === 1, "not a disclosure of version 1");
     mustHaveOnly(disclosure, ["disclosure", "deal", "receipt", "before", "steps", "sources"]);
-    exactBytes(disclosure.sources ?? "");
+    // The decoder is strict: it accepts only one text for the same bytes.
+    base64.decode(disclosure.sources ?? "");
     const { deal, before, steps } = disclosure;
     must(isOfForm(hashForm, deal) && (before === null || isOfForm(hashForm, before)), "a hash is malformed");
     const shown = steps.map((step, i) => readStep(step, before === null && i === 0));
@@ -129,7 +123,7 @@ function provenRow(
   { deal, receipt }: Disclosure,
 ): Omit<Disclosed, "deal" | "steps"> & { readonly head: string } {
   mustHaveOnly(receipt, ["version", "question", "answers", "changes"]);
-  for (const text of [receipt.question, ...receipt.answers, ...receipt.changes]) exactBytes(text);
+  for (const text of [receipt.question, ...receipt.answers, ...receipt.changes]) base64.decode(text);
   const checked = checkReceipt(genesis, receipt);
   if (!checked.ok) throw new Invalid(checked.reason);
   must(
@@ -154,7 +148,7 @@ export function signedChanges(genesis: GenesisFile, changes: readonly string[]):
   const { cluster, configurations } = members.value;
   const nodes = configurations.flatMap(({ configuration: { validators, standbys } }) => [...validators, ...standbys]);
   return changes.filter((frame) => {
-    const opened = open(bytesOfBase64(frame), cluster);
+    const opened = open(base64.decode(frame), cluster);
     if (!opened.ok || opened.value.body.$case !== "configurationResponse") return false;
     const { body, signed, signature } = opened.value;
     const input = signatureInput(sha256, body.$case, signed);
@@ -175,7 +169,7 @@ function readStep(step: Disclosure["steps"][number], isOpening: boolean): Omit<D
     must(isOfForm(hashForm, seal), "a seal is malformed");
     if (salt === undefined) return undefined;
     must(typeof content === "string", "an item has a salt and no content");
-    const opened = { salt: exactBytes(salt), content: exactBytes(content) };
+    const opened = { salt: base64.decode(salt), content: base64.decode(content) };
     must(sealOf(sha256, kindAt(position, isOpening), opened) === seal, "an item does not match its seal");
     return opened.content;
   });

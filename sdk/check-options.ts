@@ -1,8 +1,8 @@
 /**
  * Checks the objects that programs give to `juno-bft` and `juno-bft/http`, by the rules of unknown-names.ts.
  *
- *     const warnings = checkOptions(options, queryNames);       // throws a TypeError for `atleast`
- *     return warned(await ask(options), warnings);              // { …, warnings: ["note was ignored"] }
+ *     const warnings = checkOptions(options, sendNames);        // throws a TypeError for `reciept`
+ *     return warned(await send(options), warnings);             // { …, warnings: ["note was ignored"] }
  */
 import { copyOf } from "./copy-of.ts";
 import { type Fits, judgeOf, type Names, shownName } from "./unknown-names.ts";
@@ -38,6 +38,7 @@ export const noReceipts: NonNullable<Names["elsewhere"]> = {
 
 export const queryNames: Names = {
   known: { atLeast: kinds.number, receipt: kinds.switch, signal: kinds.object },
+  isRead: true,
   guarded: {
     atLeast: "",
     at: "is not supported: a query reads the newest state. Use atLeast, or juno contract query --ledger FILE --at INDEX",
@@ -115,7 +116,7 @@ export function checkText(what: string, text: string): void {
   if (!text.isWellFormed()) throw new TypeError(`the ${what} has half of a surrogate pair`);
 }
 
-/** Copies the options of a read now, and checks them at its first step. It has no single answer, so each item gets the warnings. */
+/** Copies the options of a read now, and checks them at its first step. */
 export function readChecked<Options extends object, T extends object>(
   options: Options | undefined,
   names: Names,
@@ -129,11 +130,11 @@ async function* checkAndRead<Options extends object, T extends object>(
   names: Names,
   read: (known: Options) => AsyncIterable<T>,
 ): AsyncGenerator<T & Warned, void, undefined> {
-  const warnings = checkOptions(options, names);
+  checkOptions(options, names);
   // JSON has no such values, so the condition would vanish, and all rows would match.
   for (const [name, value] of Object.entries(Object(Object(options).where))) {
     if ("where" in names.known && ["undefined", "function", "symbol"].includes(typeof value))
       throw new TypeError(`where.${shownName(name)} has no value; leave it out to get all rows`);
   }
-  for await (const item of read(knownPart(Object(options), names))) yield warned(item, warnings);
+  yield* read(knownPart(Object(options), names));
 }

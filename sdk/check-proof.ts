@@ -10,6 +10,7 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { base64 } from "@scure/base";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { bytesOfText } from "../hopper/run/codec/canonical.ts";
 import { applicationText } from "../state-machine/application.ts";
@@ -24,7 +25,6 @@ import { plural } from "../wire/plural.ts";
 import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../wire/types.ts";
 import { encodeVote } from "../wire/vote-codec.ts";
-import { bytesOfBase64 } from "./base64.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
 import { type Trust, trustOf, underText } from "./trust.ts";
@@ -104,7 +104,7 @@ function check(
   { index, signed, prevHash, terms, leaves, certificate }: Proof,
   called: ModuleInterface | undefined,
 ): Checked<Proven> {
-  const envelope = bytesOfBase64(signed);
+  const envelope = base64.decode(signed);
   const command = createCommandReader(members.cluster);
   if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
   if (bytesToHex(leafHash(sha256, envelope)) !== leaves[0]) return refuse("the command is not the one in the log");

@@ -9,6 +9,7 @@
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";
+import { base64 } from "@scure/base";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { applicationText } from "../state-machine/application.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
@@ -17,11 +18,10 @@ import type { InForce } from "../wire/configuration.ts";
 import { decode, open } from "../wire/envelope.ts";
 import * as proto from "../wire/gen/juno.ts";
 import { validatorsMax } from "../wire/limits.ts";
-import { faultyMax } from "../wire/quorum.ts";
+import { receiptSignersOf } from "../wire/quorum.ts";
 import { innerOutcomeOf, readResultQuestion } from "../wire/receipt-question.ts";
 import { signatureInput } from "../wire/signature-input.ts";
 import { type Checked, sameBytes } from "../wire/types.ts";
-import { bytesOfBase64 } from "./base64.ts";
 import { checkProofUnder, contentOf, type Proof, type Proven } from "./check-proof.ts";
 import { checkReportedEntry, type ReportedEntry } from "./check-reported-entry.ts";
 import type { GenesisFile } from "./genesis.ts";
@@ -43,7 +43,7 @@ export type Receipt = {
   readonly changes: readonly string[];
 };
 
-/** The receipt of a past entry. It has only a `proof` if no validator has reported the result, as under rules before 4. */
+/** The receipt of a past entry. If no validator has reported the result, it has only a `proof`, for `checkProof`. */
 export type EntryReceipt = {
   readonly version: 2;
   readonly changes: readonly string[];
@@ -63,8 +63,8 @@ export type Verified = Outcome &
     readonly trust: Trust;
     /** For the receipt of a past entry: it was committed no later, in RFC 3339. */
     readonly time?: string;
-    /** For the receipt of a past entry. If false, it proves only that the command is in the log, and `ok` is false too. */
-    readonly isResultProved?: boolean;
+    /** Set for the receipt of a past entry. */
+    readonly isResultProved?: true;
     /** The entry repeats an earlier command, and had no effect. `ok` is false. */
     readonly repeat?: true;
   };
@@ -89,11 +89,11 @@ export function checkReceipt(
     if (!members.ok) return members;
     if (receipt.version === 2)
       return "proof" in receipt
-        ? provenOnly(members.value, receipt, called)
+        ? refuse("it does not show the command's result; checkProof checks its proof that the entry is in the log")
         : pastResultOf(members.value, receipt, called);
     const agreed = agreementOf(members.value, receipt.answers);
     if (!agreed.ok) return agreed;
-    const question = bytesOfBase64(receipt.question);
+    const question = base64.decode(receipt.question);
     const outcome = innerOutcomeOf(question, agreed.value.outcome);
     if (outcome === undefined) return refuse("the answers are to another question");
     const asked = readResultQuestion(question);
@@ -109,27 +109,18 @@ export function checkReceipt(
 function pastResultOf(members: Members, entry: ReportedEntry, called?: ModuleInterface): Checked<Verified> {
   const reported = checkReportedEntry(members, entry);
   if (!reported.ok) return reported;
-  const [envelope, outcome] = [bytesOfBase64(entry.signed), bytesOfBase64(entry.outcome)];
+  const [envelope, outcome] = [base64.decode(entry.signed), base64.decode(entry.outcome)];
   const command = createCommandReader(members.cluster);
   if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
   const { client, request, payloadStart, payloadEnd } = command;
   const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);
-  const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true };
+  const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true } as const;
   if (outcome.length === 0) {
     const text = "The entry had no effect: its request number was used before";
     return { ok: true, value: { ...shown, repeat: true, ok: false, text, changes: [] } };
   }
   const read = readOutcome(outcome);
   return { ok: true, value: { ...shown, ...read, ...typedOutcome(read) } };
-}
-
-function provenOnly(members: Members, receipt: { readonly proof: Proof }, called?: ModuleInterface): Checked<Verified> {
-  if ("outcome" in receipt) return refuse("it has both a proof and an outcome");
-  const proven = checkProofUnder(members, receipt.proof, called);
-  if (!proven.ok) return proven;
-  const { signers: nodes, ...entry } = proven.value;
-  const text = "The command is in the log, but its result and its time are not proved";
-  return { ok: true, value: { ...entry, nodes, isResultProved: false, ok: false, text, changes: [] } };
 }
 
 function refuse(reason: string): Checked<never> {
@@ -148,7 +139,7 @@ function answeringAt(members: Members, index: number): ReadonlySet<InForce | und
 function agreementOf(members: Members, frames: readonly string[]): Checked<Agreed> {
   if (frames.length > validatorsMax) return refuse("more answers than a cluster has validators");
   const answers = frames.flatMap((frame) => {
-    const opened = open(bytesOfBase64(frame), members.cluster);
+    const opened = open(base64.decode(frame), members.cluster);
     if (!opened.ok || opened.value.body.$case !== "queryResponse") return [];
     const { body, signed, signature } = opened.value;
     return [{ ...body.value, signature, input: signatureInput(sha256, body.$case, signed) }];
@@ -166,7 +157,7 @@ function agreementOf(members: Members, frames: readonly string[]): Checked<Agree
       const key = validators.get(node);
       return key === undefined || !isSigned(signature, input, key);
     });
-    const needed = faultyMax(Math.max(1, validators.size)) + 1;
+    const needed = receiptSignersOf(Math.max(1, validators.size));
     if (inForce !== undefined && wrong === undefined && nodes.length >= needed)
       return { ok: true, value: { index, outcome, nodes, trust: trustOf(members, inForce, nodes) } };
     reason =

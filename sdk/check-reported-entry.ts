@@ -2,8 +2,10 @@
  * Checks a past entry against validators' signed reports of the outcome tree's root and of their clocks. It is the core of a receipt
  * of version 2. Source: docs/clients/receipts.md, Receipts of past entries.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { base64 } from "@scure/base";
 import { decodeContractCommand } from "../state-machine/contract-command.ts";
 import { timeMax, timeOfReports } from "../state-machine/entry-times.ts";
 import { leafHash } from "../wire/chain.ts";
@@ -14,7 +16,6 @@ import { validatorsMax } from "../wire/limits.ts";
 import { outcomeLeaf, rootOfPath } from "../wire/outcome-tree.ts";
 import { faultyMax, quorumOf, receiptSignersOf } from "../wire/quorum.ts";
 import { type Checked, textOfBytes } from "../wire/types.ts";
-import { bytesOfBase64 } from "./base64.ts";
 import { inForceAt, keysOf, type Members } from "./members.ts";
 import { type Trust, trustOf, underText } from "./trust.ts";
 import { isSigned } from "./verify.ts";
@@ -53,7 +54,7 @@ export function checkReportedEntry(members: Members, entry: ReportedEntry): Chec
   const read = readReports(members, entry);
   if (!read.ok) return read;
   const { inForce, reports } = read.value;
-  const hash = outcomeLeaf(sha256, index, leafHash(sha256, bytesOfBase64(entry.signed)), bytesOfBase64(entry.outcome));
+  const hash = outcomeLeaf(sha256, index, leafHash(sha256, base64.decode(entry.signed)), base64.decode(entry.outcome));
   const nodes: number[] = [];
   for (const { node, index: last, root, path } of reports) {
     if (path === undefined) continue;
@@ -81,7 +82,7 @@ function readReports(members: Members, entry: ReportedEntry): Checked<{ inForce:
   const reports: Report[] = [];
   let inForce: InForce | undefined;
   for (const { signed, path } of entry.reports) {
-    const bytes = bytesOfBase64(signed);
+    const bytes = base64.decode(signed);
     if (!reader.read(bytes, 0, bytes.length)) return refuse("not reports of this cluster");
     const said = decodeContractCommand(bytes.subarray(reader.payloadStart, reader.payloadEnd));
     const node = reader.client - validatorClientsFrom;

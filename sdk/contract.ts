@@ -38,14 +38,13 @@ export type Contract<Types extends ContractTypes = ContractTypes> = ModuleInterf
 
 type CallOptions = SendOptions & Pick<TypedCall, "gas" | "expect">;
 
-/** `position` counts the entry's events from 0. With `cut`, the nodes have shortened the entry's outcome, and fields may be missing. */
+/** `position` counts the entry's events from 0. */
 export type TypedEvent<Fields> = Warned & {
   readonly index: number;
   readonly position: number;
   /** When its entry was committed at the latest. A new event has it only with the option `timed`. */
   readonly time?: Date;
   readonly fields: Fields;
-  readonly cut?: true;
 };
 
 export type TypedContract<Types extends ContractTypes> = {
@@ -122,7 +121,7 @@ async function* typedEvents(
 ): AsyncGenerator<TypedEvent<object>> {
   const declared = events.find((one) => one.name === name);
   if (declared === undefined) throw new TypeError(`${path} has no event ${name}`);
-  for await (const { index, time, cut, events: all = [] } of eventsOf(gateway, {
+  for await (const { index, time, events: all = [] } of eventsOf(gateway, {
     ...options,
     event: `${path}.${name}`,
     typed: true,
@@ -130,7 +129,7 @@ async function* typedEvents(
     for (const [position, event] of all.entries()) {
       if (event.module !== path || event.name !== name) continue;
       const fields = fieldsFromJson(event.fields, declared.fields, shapes);
-      yield { index, position, ...(time !== undefined && { time: new Date(time) }), fields, ...(cut && { cut }) };
+      yield { index, position, ...(time !== undefined && { time: new Date(time) }), fields };
     }
   }
 }

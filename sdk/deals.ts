@@ -6,8 +6,8 @@
  *     const proof = await deal.disclose({ step, seals });                      // for `checkDisclosure`
  */
 
+import { base64 } from "@scure/base";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
-import { base64Of } from "./base64.ts";
 import type { Disclosure } from "./check-disclosure.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "./check-options.ts";
 import type { Contract, ContractTypes } from "./contract.ts";
@@ -24,7 +24,7 @@ export type Attachment = { readonly name: string; readonly type?: string; readon
 
 export type StepOptions = Pick<SendOptions, "key" | "signal"> & {
   readonly attach?: readonly Attachment[];
-  /** The number or head of the last step that you have read. After a partner's later step, yours is `stale`. */
+  /** The number or head of the last step that you have read. A call needs it after each step of a partner, or it is `stale`. */
   readonly after?: number | string | undefined;
 };
 /** `with` has the names of the other parties. */
@@ -105,7 +105,7 @@ export function dealsOf(gateway: Gateway): unknown {
       return deal;
     },
     list: async function* (after = 0) {
-      for (let next: number | null = after; next !== null; ) {
+      for (let next: number | null = after; next !== null;) {
         const page: Api.DealPage = await json(`/v1/deals?after=${next}`);
         yield* page.deals;
         next = page.next;
@@ -141,7 +141,7 @@ export function dealOf(gateway: Gateway, id: string, contract?: ModuleInterface)
     attach: (documents, options = {}) => takeStep(gateway, `${path}/steps`, {}, options, attachNames, documents),
     state: () => json(path),
     steps: async function* (from = 0) {
-      for (let next: number | null = from; next !== null; ) {
+      for (let next: number | null = from; next !== null;) {
         const page: Api.DealStepPage = await json(`${path}/steps?from=${next}`);
         yield* page.steps.map((step) => warned(step, page.warnings ?? []));
         next = page.next;
@@ -180,8 +180,8 @@ async function takeStep(
     if (typeof content !== "string" && !(content instanceof Uint8Array))
       throw new TypeError("attach: a content is a Uint8Array or a text");
     return typeof content === "string"
-      ? { name, type: type ?? "text/plain; charset=utf-8", content: base64Of(new TextEncoder().encode(content)) }
-      : { name, type, content: base64Of(content) };
+      ? { name, type: type ?? "text/plain; charset=utf-8", content: base64.encode(new TextEncoder().encode(content)) }
+      : { name, type, content: base64.encode(content) };
   });
   const sending = beginSending({ key: options.key, ...(options.signal && { signal: options.signal }) });
   return warned(

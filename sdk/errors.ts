@@ -29,7 +29,7 @@ export class StillPending extends Error {
   }
 }
 
-/** The gateway refused the request. `code` keeps its meaning in later versions; docs/reference/http.md lists all codes. */
+/** The gateway refused the request. `code` keeps its meaning in later versions; the gateway's `/openapi.json` lists all codes. */
 export class GatewayError extends Error {
   readonly status: number;
   readonly code: string;

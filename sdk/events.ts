@@ -3,13 +3,11 @@
  * its last position when a connection ends, breaks or is silent for too long.
  */
 
-import type { Warned } from "./check-options.ts";
 import { GatewayError } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { pause } from "./pause.ts";
 import { searchOf } from "./rows.ts";
 import type { Entry } from "./types.ts";
-import { reportUnmatched } from "./unmatched-filter.ts";
 
 /** Which entries, and how much of them. */
 export type EntryFilter = {
@@ -23,7 +21,7 @@ export type EntryFilter = {
   readonly typed?: boolean;
   /** Only entries with a call, publication, event or row of this module. */
   readonly module?: string;
-  /** Only entries with this event, such as `std/money.Moved`. */
+  /** Only entries with this event, such as `std/money.Moved`. A feed throws `gone` at an entry marked `cutEvents`. */
   readonly event?: string;
   /** Only entries that changed this table, such as `std/money.purse`; with `key`, this row. */
   readonly table?: string;
@@ -45,8 +43,8 @@ export type EventOptions = EntryFilter & {
   readonly signal?: AbortSignal;
 };
 
-/** A line without an entry: none before `next` is missing. Gateways before version 0.4 send only `last`, and only at the end of the log. */
-type Mark = { readonly last?: number; readonly next?: number; readonly end?: true } & Warned;
+/** A line without an entry: none before `next` is missing. */
+type Mark = { readonly next?: number; readonly end?: true };
 
 /** The gateway sends a line at least every 15 s, so after three times that the connection is dead, whatever TCP says. */
 const silenceMsMax = 45_000;
@@ -69,10 +67,10 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
       for await (const line of linesOf(body, silence)) {
         const entry: Partial<Entry> & Mark = JSON.parse(line);
         pauseMs = pauseMsMin;
-        reportUnmatched(entry.warnings);
         if (entry.end) return;
-        if (entry.last !== undefined) next = Math.max(next, entry.next ?? entry.last + 1);
+        if (entry.next !== undefined) next = Math.max(next, entry.next);
         if (entry.index === undefined || entry.index < next) continue;
+        if (entry.cutEvents && options.event !== undefined) throw incomplete(entry.index);
         next = entry.index + 1;
         gateway.onAnswer?.(entry);
         yield entry as Entry;
@@ -88,6 +86,13 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
     await pause(waitMs, signal);
     pauseMs = Math.min(pauseMsMax, pauseMs * 2);
   }
+}
+
+/** Skipping events is the caller's choice, as at a gap in the log. */
+function incomplete(index: number): GatewayError {
+  const first = index + 1;
+  const detail = `the events of entry ${index} were too long, and the nodes kept only a part; read that with entries(${index}, 1, { typed: true }), and continue with from: ${first}`;
+  return new GatewayError(410, { code: "gone", detail, first }, undefined);
 }
 
 /** The query part of an address; undefined values are left out. */

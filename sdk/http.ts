@@ -8,7 +8,7 @@ export type Gateway = {
   readonly request: (path: string, options?: RequestOptions) => Promise<Response>;
   /** The same for an answer in JSON; `T` is its type by docs/clients/http.md. */
   readonly json: <T>(path: string, options?: RequestOptions) => Promise<T>;
-  /** The cluster's id in the last answer that had one. Gateways before version 0.7 send none. */
+  /** The cluster's id in the last answer that had one. */
   readonly cluster?: () => string | undefined;
   /** The warning of the last answer, if the gateway did not know then how far the log goes. */
   readonly doubt?: () => string | undefined;
@@ -105,15 +105,10 @@ async function refusalOfPage(base: string, signal: AbortSignal | undefined): Pro
   return error?.code === "foreign" ? error : undefined;
 }
 
-/** What nodes signed about changes of the configuration. Gateways before version 0.2 have none. */
+/** What nodes signed about changes of the configuration. */
 export async function changesOf({ json }: Gateway, signal?: AbortSignal, atLeast?: number): Promise<readonly string[]> {
   const path = atLeast === undefined ? "/v1/changes" : `/v1/changes?atLeast=${atLeast}`;
-  try {
-    return (await json<{ answers: string[] }>(path, { signal })).answers;
-  } catch (error) {
-    if (error instanceof GatewayError && error.code === "not-found") return [];
-    throw error;
-  }
+  return (await json<{ answers: string[] }>(path, { signal })).answers;
 }
 
 /** The same for reading members' names. A gateway that is cut off has only earlier answers, so it counts as behind. */

@@ -13,28 +13,29 @@ import { type Deals, dealsOf } from "./deals.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
-import { changesOf, openGateway, type Token } from "./http.ts";
+import { changesOf, type Gateway, openGateway, type Token } from "./http.ts";
 import { copyOfGenesis } from "./members.ts";
+import type { ListedMember } from "./named-members.ts";
 import { toJson } from "./native-values.ts";
 import { batchNames, eventNames, filterNames, ledgerNames, resultNames, rowNames, sendNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
 import { withSeenIndex } from "./seen-index.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
-import { createSignedSender, sendSigned } from "./signed-sender.ts";
+import { createSignedSender, provenMembers, type SignedSender, sendSigned } from "./signed-sender.ts";
+import { withStaleReads } from "./stale-reads.ts";
 import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
-import { reportUnmatched } from "./unmatched-filter.ts";
 
 export type LedgerOptions = {
   /** For a gateway that asks for one. A function is called for each request, so it can renew a token that expires. */
   readonly token?: Token;
   /** Signs the commands here, and checks the validators' signatures on their results: the gateway can lose a command, but not lie. */
   readonly signer?: Signer;
-  /** Your own copy of the cluster's genesis, for `signer`. Without it, the gateway's is believed. */
+  /** Your own copy of the cluster's genesis, which a `signer` needs. */
   readonly genesis?: GenesisFile;
-  /** The same for the interfaces of the modules that you call: a false one could swap two parameters. */
+  /** The same for the interfaces of the modules that it calls: a false one could swap two parameters. */
   readonly interface?: SendOptions["interface"];
-  /** Reads do not wait until the gateway has all that this ledger has seen. */
+  /** Accepts old answers from a gateway that is behind or cut off, also older ones than this ledger has seen. */
   readonly staleReads?: boolean;
 };
 
@@ -71,10 +72,12 @@ export type HttpLedger = Warned & {
   readonly result: (client: number, request: number, options?: number | ResultOptions) => Promise<Result>;
   /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
   readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
-  /** All rows of a table such as `std/money.purse`. Without `at`, later ones may be of a later state. */
+  /** All rows of a table such as `std/money.purse`. They show the state at one log index. */
   readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow & Warned, void, undefined>;
   /** Typed calls, rows and events of a module, from the output of `juno hopper types`. */
   readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;
+  /** Who signs this ledger's commands, as contracts see it: `key:HASH`. That is the `signer`, or else the gateway's client. */
+  readonly principal: () => Promise<string>;
   /** Balances, statements and postings of `std/books`. */
   readonly books: Books;
   /** Private deals. The gateway signs their steps, also for a ledger with a `signer`. */
@@ -94,17 +97,25 @@ export type HttpLedger = Warned & {
 
 /** Opens no connection yet. */
 export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedger {
-  const ownWarnings = checkOptions(settings, ledgerNames);
-  const { token, signer, genesis: own } = settings;
+  const warnings = checkOptions(settings, ledgerNames);
+  const plain = openGateway(url, settings.token);
+  return warned(ledgerAt(settings.staleReads ? withStaleReads(plain) : withSeenIndex(plain), settings), warnings);
+}
+
+export function ledgerAt(
+  gateway: Gateway,
+  settings: Pick<LedgerOptions, "signer" | "genesis" | "interface"> = {},
+): HttpLedger {
+  const { signer, genesis: own } = settings;
   const trusted = copyOf(settings.interface);
   if (signer === undefined && (own ?? trusted) !== undefined)
-    ownWarnings.push("genesis and interface were ignored: without a signer, the gateway's answers are trusted");
-  const plain = openGateway(url, token);
-  const gateway = settings.staleReads ? plain : withSeenIndex(plain);
+    throw new TypeError("genesis and interface need a signer: without one, the gateway's answers are not checked");
+  if (signer !== undefined && own === undefined)
+    throw new TypeError("genesis: a signer needs your own copy of genesis.json, to check the gateway's answers");
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
   const sender =
-    signer && createSignedSender(gateway, { client: signer.client, sign: signer.sign }, own && copyOfGenesis(own));
+    signer && own && createSignedSender(gateway, { client: signer.client, sign: signer.sign }, copyOfGenesis(own));
   const ledger: HttpLedger = {
     send: async (command, options) => {
       const { body, warnings } = bodyOf(command);
@@ -131,23 +142,23 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
     },
     result: async (client, request, options = 0) => {
       const given = typeof options === "object" ? options : { wait: options };
-      const warnings = checkOptions(given, resultNames);
+      checkOptions(given, resultNames);
       const path = `/v1/commands/${client}/${request}?wait=${given.wait ?? 0}${given.receipt ? "&receipt=1" : ""}`;
       const answer = await json<Result | Pending>(path).catch(refusedResult);
       if ("pending" in answer) throw new StillPending(undefined, client, request);
       gateway.onAnswer?.(answer);
-      return warned(answer, warnings);
+      return answer;
     },
     query: async (module, expression, options) => {
       const given: QueryOptions = typeof options === "number" ? { atLeast: options } : (options ?? {});
       const { atLeast, receipt, signal } = given;
-      const warnings = [...checkOptions(given, queryNames), ...lostInJson("atLeast", atLeast)];
-      const answer = await json<QueryResult>(`/v1/query${receipt ? "?receipt=1" : ""}`, {
+      checkOptions(given, queryNames);
+      checkFinite("atLeast", atLeast);
+      return await json<QueryResult>(`/v1/query${receipt ? "?receipt=1" : ""}`, {
         method: "POST",
         body: { module, expression, atLeast },
         signal,
       });
-      return warned(answer, warnings);
     },
     rows: (table, options) => readChecked(options, rowNames, (known) => rowsOf(gateway, table, known)),
     contract: (given) => {
@@ -158,6 +169,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
         module,
       );
     },
+    principal: () => ownPrincipal(gateway, sender),
     books: booksOf(gateway),
     deals: dealsOf(gateway),
     accounts: async () => {
@@ -166,10 +178,9 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
     },
     events: (options) => readChecked(options, eventNames, (known) => eventsOf(gateway, known)),
     entries: async (from, limit, filter = {}) => {
-      const warnings = checkOptions(filter, filterNames);
+      checkOptions(filter, filterNames);
       const page = await json<{ entries: Entry[] } & Warned>(`/v1/entries${queryOf({ from, limit }, filter)}`);
-      reportUnmatched(page.warnings);
-      return page.entries.map((entry) => warned(entry, [...warnings, ...(page.warnings ?? [])]));
+      return page.entries.map((entry) => warned(entry, page.warnings ?? []));
     },
     proof: async (index) => {
       const proof = await json<Proof>(`/v1/entries/${index}/proof`);
@@ -180,17 +191,31 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
     receipt: (index) => json<EntryReceipt>(`/v1/entries/${index}/receipt`),
     genesis,
   };
-  return warned(ledger, ownWarnings);
+  return ledger;
+}
+
+async function ownPrincipal(gateway: Gateway, sender: SignedSender | undefined): Promise<string> {
+  const client =
+    sender?.signer.client ?? (await gateway.json<{ gateway: { client: number } }>("/v1/cluster")).gateway.client;
+  const members =
+    sender === undefined
+      ? (await gateway.json<{ members: ListedMember[] }>("/v1/members")).members
+      : await provenMembers(sender);
+  const own = members.find(({ role, id }) => role === "client" && id === client);
+  if (own === undefined) throw new Error(`the cluster has no client ${client}; juno members lists its clients`);
+  return own.principal;
 }
 
 function bodyOf(command: Command): { readonly body: CommandBody; readonly warnings: string[] } {
   if (typeof command === "string") return { body: { command }, warnings: [] };
   const { known, warnings } = checkCommand(command);
   if ("signed" in known) return { body: copyOf(known), warnings };
-  return { body: { call: toJson(known) as JsonCall }, warnings: [...warnings, ...lostInJson("gas", known.gas)] };
+  checkFinite("gas", known.gas);
+  return { body: { call: toJson(known) as JsonCall }, warnings };
 }
 
 /** JSON writes NaN and Infinity as null, which the gateway reads as an absent field. */
-function lostInJson(name: string, value: unknown): string[] {
-  return typeof value === "number" && !Number.isFinite(value) ? [`${name} was ignored; it is ${value}`] : [];
+function checkFinite(name: string, value: unknown): void {
+  if (typeof value === "number" && !Number.isFinite(value))
+    throw new TypeError(`${name}: expected a whole number, not ${value}`);
 }

@@ -7,6 +7,7 @@
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";
+import { base64 } from "@scure/base";
 import { encodeConfiguration, type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { type ConfigurationFile, inForceOfFile } from "../wire/configuration-json.ts";
 import { followProof } from "../wire/configuration-proof.ts";
@@ -21,7 +22,6 @@ import {
   wayTo,
 } from "../wire/proven-changes.ts";
 import { type Checked, type ConfigurationProof, type Digest, sameBytes } from "../wire/types.ts";
-import { bytesOfBase64 } from "./base64.ts";
 import { copyOf } from "./copy-of.ts";
 import { type Founding, type GenesisFile, readGenesis } from "./genesis.ts";
 import { isSigned } from "./verify.ts";
@@ -105,7 +105,7 @@ export function membersByProofs(file: GenesisFile, proofs: readonly string[]): C
   const proven = noChanges(founding.value);
   const way = [proven.trusted.inForce];
   for (const text of proofs) {
-    const proof = decode(proto.ConfigurationProof, bytesOfBase64(text)) as ConfigurationProof | undefined;
+    const proof = decode(proto.ConfigurationProof, base64.decode(text)) as ConfigurationProof | undefined;
     const next = proof && followProof(sha256, proven.checks, way.at(-1) ?? proven.trusted.inForce, proof);
     if (!next?.ok)
       return { ok: false, reason: `a change of the members is not proved: ${next?.reason ?? "malformed"}` };
@@ -130,7 +130,7 @@ function noChanges({ genesis, cluster }: Founding): ProvenChanges {
 }
 
 function follow(proven: ProvenChanges, changes: readonly string[]): ProvenChanges {
-  for (const frame of changes) receiveProofs(proven, undefined, bytesOfBase64(frame));
+  for (const frame of changes) receiveProofs(proven, undefined, base64.decode(frame));
   return proven;
 }
 

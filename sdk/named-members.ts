@@ -9,7 +9,7 @@ import { membersOf } from "./members.ts";
 
 export const memberRoles = ["validator", "standby", "client", "admin"] as const;
 
-export type ListedMember = NamedMember & {
+export type ListedMember = Required<NamedMember> & {
   readonly role: (typeof memberRoles)[number];
   readonly id: number;
 };
@@ -40,8 +40,18 @@ function listOf({ validators, standbys, clients, admins, retired }: Configuratio
   return memberRoles.flatMap((role) =>
     groups[role].map(({ id, name, publicKey }) => {
       const old = retiredOf.get(`${role === "client" || role === "admin" ? role : "node"} ${id}`) ?? [];
-      const former = old.toSorted((a, b) => a.lastIndex - b.lastIndex).map((one) => principalOfKey(one.publicKey));
-      return { role, id, name, principal: principalOfKey(publicKey), former };
+      const replaced = old.toSorted((a, b) => a.lastIndex - b.lastIndex).map((one) => one.publicKey);
+      const key = principalOfKey(publicKey);
+      const lasting = old.find(({ isPrincipal }) => isPrincipal);
+      const principal = lasting === undefined ? key : principalOfKey(lasting.publicKey);
+      const publicKeys = [...replaced, publicKey].map((one) => bytesToHex(one));
+      return { role, id, name, principal, key, former: replaced.map(principalOfKey), publicKeys };
     }),
   );
+}
+
+/** The principal of the member who has or had this key; undefined if the members lack that key. */
+export function principalOfMember(members: readonly ListedMember[], publicKey: Uint8Array): string | undefined {
+  const key = principalOfKey(publicKey);
+  return members.find((one) => one.key === key || one.former.includes(key))?.principal;
 }

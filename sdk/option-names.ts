@@ -34,7 +34,10 @@ export const sendNames: Names = {
 
 export const batchNames: Names = { ...sendNames, known: ofBatch, elsewhere: { ...sendNames.elsewhere, ...noReceipts } };
 
-export const resultNames: Names = { known: { wait: number, receipt: kinds.switch } satisfies Known<ResultOptions> };
+export const resultNames: Names = {
+  known: { wait: number, receipt: kinds.switch } satisfies Known<ResultOptions>,
+  isRead: true,
+};
 
 const filter: Known<EntryFilter> = {
   client: number,
@@ -53,7 +56,7 @@ const filter: Known<EntryFilter> = {
 
 export const filterNames: Names = {
   known: filter,
-  strict: ["client", "account", "module", "event", "table", "key", "from", "since", "until"],
+  isRead: true,
   guarded: { where: "is not supported here; filter by module, event, table, key, client or account" },
   elsewhere: { from: "it is the first argument", limit: "it is the second argument" },
 };
@@ -77,6 +80,6 @@ export const rowNames: Names = {
     atLeast: number,
     at: (value) => value === "now" || number(value),
   } satisfies Known<RowOptions>,
-  strict: ["key", "where", "after"],
+  isRead: true,
   guarded: { where: "", atLeast: "", at: "" },
 };

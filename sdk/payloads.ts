@@ -10,11 +10,13 @@ import { checkText } from "./check-options.ts";
 import type { Call, CommandBody } from "./types.ts";
 
 type Context = {
-  readonly interfaceOf: (path: string) => Promise<ModuleInterface | undefined>;
+  readonly interfaceOf: (path: string) => ModuleInterface;
   /** The number of the rules that validators confirm. */
   readonly rules: () => Promise<number>;
   /** The members that validators confirm. Asked only for a call that may name one. */
   readonly members: () => Promise<readonly NamedMember[]>;
+  /** The last known ones, which are enough to recognise a public key in place of its hash. */
+  readonly knownMembers: () => Promise<readonly NamedMember[]>;
 };
 
 /** Rejects with a `TypeError` that names the mistake. */
@@ -32,7 +34,7 @@ export async function payloadOf(
   return payload;
 }
 
-async function encodeCall(call: Call, { interfaceOf, members }: Context): Promise<Uint8Array> {
+async function encodeCall(call: Call, { interfaceOf, members, knownMembers }: Context): Promise<Uint8Array> {
   const { module, args, expect: given = [] } = call;
   const expect = given.filter((one) => typeof one !== "string");
   if (args === undefined || expect.length < given.length) {
@@ -40,13 +42,12 @@ async function encodeCall(call: Call, { interfaceOf, members }: Context): Promis
       "Hopper's notation cannot be signed here: give the call `args`, and write each `expect` as an object",
     );
   }
-  const interfaces = new Map<string, ModuleInterface | undefined>();
-  for (const path of [module, ...expect.map(({ table }) => splitTable(module, table).path)])
-    interfaces.set(path, await interfaceOf(path));
+  const paths = [module, ...expect.map(({ table }) => splitTable(module, table).path)];
+  const interfaces = new Map(paths.map((path) => [path, interfaceOf(path)]));
   const encoded = encodeTypedCall(
     { ...call, args, expect },
     (path) => interfaces.get(path),
-    mayHaveNames([args, expect]) ? await members() : [],
+    await (mayHaveNames([args, expect]) ? members() : knownMembers()),
   );
   if (!encoded.ok) throw new TypeError(encoded.reason);
   return encodeContractCommand(encoded.value);

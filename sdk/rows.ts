@@ -1,7 +1,6 @@
 /** Lists the rows of a contract's table. */
 import type { JsonRow } from "../hopper/json/columns.ts";
 import { type Warned, warned } from "./check-options.ts";
-import { GatewayError } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { toJson } from "./native-values.ts";
 
@@ -16,7 +15,7 @@ export type RowOptions = {
   readonly after?: string | undefined;
   /** Waits until this entry has taken effect. */
   readonly atLeast?: number | undefined;
-  /** All rows are as of this recent index, or with "now" of the present one. Fails with `gone` if the gateway no longer knows that state. */
+  /** The rows as of this recent index. Fails with `gone` if the gateway no longer knows that state. */
   readonly at?: number | "now" | undefined;
 };
 
@@ -37,29 +36,19 @@ export function searchOf(values: Readonly<Record<string, unknown>>): string {
 /** `table` is written as `std/money.purse`. */
 export async function pageOf(gateway: Gateway, table: string, options: RowOptions = {}): Promise<RowPage> {
   const path = table.split("/").map(encodeURIComponent).join("/");
-  const page = await gateway.json<RowPage>(`/v1/tables/${path}${searchOf(options)}`);
-  const { at = "now" } = options;
-  if (at === "now" || page.index === Number(at)) return page;
-  const detail = `the gateway has advanced to index ${page.index}; reading all rows at one index needs a gateway of version 0.4`;
-  throw new GatewayError(410, { code: "gone", detail }, undefined);
+  return await gateway.json<RowPage>(`/v1/tables/${path}${searchOf(options)}`);
 }
 
-/** Without `at`, later pages may show a later state, and never an earlier one. */
+/** All pages show one state. Rejects with `gone` if the gateway forgets it before the last one. */
 export async function* pagesOf(
   gateway: Gateway,
   table: string,
   options: RowOptions = {},
 ): AsyncGenerator<RowPage, void, undefined> {
   let page = await pageOf(gateway, table, options);
-  const at = options.at === undefined ? undefined : page.index;
   yield page;
   while (page.next !== null) {
-    page = await pageOf(gateway, table, {
-      ...options,
-      after: page.next,
-      atLeast: Math.max(page.index, Number(options.atLeast ?? 0)),
-      at,
-    });
+    page = await pageOf(gateway, table, { ...options, after: page.next });
     yield page;
   }
 }

@@ -13,7 +13,7 @@ const stateRoutes = /^\/v1\/(accounts|modules|tables|books)(\/|$)/;
 const triesMax = 40;
 const pauseMs = 250;
 
-type EntryPage = { readonly entries: readonly object[]; readonly last: number; readonly next?: number };
+type EntryPage = { readonly entries: readonly object[]; readonly last: number; readonly next: number };
 
 export function withSeenIndex(gateway: Gateway): Gateway {
   let highest = 0;
@@ -63,18 +63,17 @@ async function readFrom<T>(gateway: Gateway, seen: () => number, path: string, o
   });
 }
 
-/** Leaves a malformed value for the gateway to report. JSON would drop NaN and Infinity. */
+/** Leaves a malformed value for the gateway to report. */
 function raised(given: unknown, seen: number): unknown {
-  const isLost = typeof given === "number" && !Number.isFinite(given);
   const index = Number(given ?? 0);
-  return isLost || (Number.isInteger(index) && index >= 0 && index < seen) ? seen : given;
+  return Number.isInteger(index) && index >= 0 && index < seen ? seen : given;
 }
 
 /** This route has no `atLeast`. Only a page at the end of the gateway's log can lack entries. */
 async function readEntries<T>(gateway: Gateway, seen: () => number, path: string, isFromEnd: boolean): Promise<T> {
   for (let tries = 0; tries < triesMax; tries++) {
     const page = await gateway.json<T & EntryPage>(path);
-    const isAtEnd = isFromEnd || page.next === undefined || page.next > page.last;
+    const isAtEnd = isFromEnd || page.next > page.last;
     if (!(isAtEnd && page.last < seen())) return page;
     await pause(pauseMs, undefined);
   }

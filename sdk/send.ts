@@ -19,7 +19,7 @@ export type SendOptions = {
   readonly receipt?: boolean;
   /** The results come without rows and events, which is faster. With a `signer` they are whole, since their signatures are checked. */
   readonly short?: boolean;
-  /** With a signer: your own copy, for the called module and those that `expect` names. Without it, the gateway's is believed. */
+  /** A signer needs your own copy, for the called module and those that `expect` names. */
   readonly interface?: ModuleInterface | readonly ModuleInterface[];
 };
 
@@ -146,6 +146,6 @@ export function refusedResult(error: unknown): Result {
 }
 
 /** `crypto.randomUUID` is missing on pages that came over plain HTTP from another machine. */
-function randomKey(): string {
+export function randomKey(): string {
   return bytesToHex(crypto.getRandomValues(new Uint8Array(16)));
 }

@@ -4,12 +4,12 @@
  * Rule  a key's command is signed again only if f+1 validators have signed that its last envelope can never take effect
  */
 
+import { base64 } from "@scure/base";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { maySignAgain } from "../wire/claim.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import type { Refusal } from "../wire/refusal.ts";
 import { sameBytes } from "../wire/types.ts";
-import { base64Of, bytesOfBase64 } from "./base64.ts";
 import { checkAnswers, refusalOf } from "./check-answers.ts";
 import { GatewayError } from "./errors.ts";
 import type { GenesisFile } from "./genesis.ts";
@@ -18,9 +18,17 @@ import { type Members, membersOf, validatorsOf } from "./members.ts";
 import { type ListedMember, namedMembersOf } from "./named-members.ts";
 import { payloadOf } from "./payloads.ts";
 import { isCheckDue, numbersOf, openNumber, type RequestNumbers, skipRefused, skipUsed } from "./request-numbers.ts";
-import { persist, refusedResult, type Sending, type SendOptions, sendOnce, stillPending } from "./send.ts";
+import {
+  beginSending,
+  persist,
+  refusedResult,
+  type Sending,
+  type SendOptions,
+  sendOnce,
+  stillPending,
+} from "./send.ts";
 import { type Signer, signCommand, signGreeting } from "./sign.ts";
-import type { CommandBody, PublishedModule, Result } from "./types.ts";
+import type { CommandBody, Result } from "./types.ts";
 import { isSigned } from "./verify.ts";
 
 /** The cluster's members as far as this sender knows. */
@@ -40,7 +48,7 @@ type Keyed = { readonly key: string; readonly payload: Uint8Array; signed: Signe
 export type SignedSender = {
   readonly gateway: Gateway;
   readonly signer: Signer;
-  genesis: GenesisFile | undefined;
+  readonly genesis: GenesisFile;
   known: Known | undefined;
   /** By key: the commands without a result, and the newest ones with one. The gateway remembers the others. */
   readonly open: Map<string, Keyed>;
@@ -53,8 +61,7 @@ const settledMax = 1_000;
 /** After this long without a result, another program may have used the client's numbers. */
 const restMs = 1_000;
 
-/** Without a genesis, the gateway's is believed. */
-export function createSignedSender(gateway: Gateway, signer: Signer, genesis: GenesisFile | undefined): SignedSender {
+export function createSignedSender(gateway: Gateway, signer: Signer, genesis: GenesisFile): SignedSender {
   return {
     gateway,
     signer,
@@ -100,12 +107,11 @@ async function payloadsOf(
   own: SendOptions["interface"],
 ): Promise<readonly Uint8Array[]> {
   const interfaces = new Map([own ?? []].flat().map((one) => [one.path, one]));
-  const interfaceOf = async (path: string): Promise<ModuleInterface | undefined> => {
-    if (interfaces.has(path)) return interfaces.get(path);
-    if (own !== undefined) throw new TypeError(`interface: that of ${path} is missing`);
-    const published = await read<PublishedModule>(sender, `/v1/modules/${encodeURIComponent(path)}`, sending);
-    interfaces.set(path, published.interface);
-    return published.interface;
+  const interfaceOf = (path: string): ModuleInterface => {
+    const found = interfaces.get(path);
+    if (found !== undefined) return found;
+    // The gateway's could swap two parameters, such as payer and payee.
+    throw new TypeError(`interface: a signer needs your own copy of that of ${path}; juno hopper types writes it`);
   };
   const rulesOf = (known: Known | undefined): number => known?.members.configurations.at(-1)?.configuration.rules ?? 0;
   const rules = async (): Promise<number> =>
@@ -114,16 +120,24 @@ async function payloadsOf(
   let refreshed: Promise<Known> | undefined;
   const members = async (): Promise<readonly ListedMember[]> => {
     refreshed ??= refresh(sender, sending, currentChangesOf);
-    const newest = (await refreshed).members.configurations.at(-1);
-    return newest === undefined ? [] : namedMembersOf(newest.configuration);
+    return newestMembers(await refreshed);
   };
+  const knownMembers = async (): Promise<readonly ListedMember[]> =>
+    newestMembers(sender.known ?? (await refresh(sender, sending)));
   const payloads: Uint8Array[] = [];
-  for (const command of commands) payloads.push(await payloadOf(command, { interfaceOf, rules, members }));
+  for (const command of commands)
+    payloads.push(await payloadOf(command, { interfaceOf, rules, members, knownMembers }));
   return payloads;
 }
 
-function read<T>({ gateway }: SignedSender, path: string, sending: Sending): Promise<T> {
-  return persistInReading(sending, (signal) => gateway.json<T>(path, { signal }));
+/** The members in force, as far as the proofs of their changes show. */
+export async function provenMembers(sender: SignedSender): Promise<readonly ListedMember[]> {
+  return newestMembers(await refresh(sender, beginSending(), currentChangesOf));
+}
+
+function newestMembers({ members }: Known): readonly ListedMember[] {
+  const newest = members.configurations.at(-1);
+  return newest === undefined ? [] : namedMembersOf(newest.configuration);
 }
 
 /** On a copy of `sending`: a read that fails raises no doubt about the command. */
@@ -165,7 +179,7 @@ async function sendKeyed(sender: SignedSender, keyed: Keyed, sending: Sending): 
       throw error;
     });
     try {
-      const body = { signed: base64Of(envelope), greetings: known.greetings, key: keyed.key, exclusive: true };
+      const body = { signed: base64.encode(envelope), greetings: known.greetings, key: keyed.key, exclusive: true };
       const given = await sendOnce<Result>(sender.gateway, "/v1/signed", body, sending).catch(refusedResult);
       sending.isInDoubt = true;
       const earlier = sending.isNew ? undefined : earlierCommandOf(sender, known, keyed, given);
@@ -215,7 +229,7 @@ function settle(sender: SignedSender, numbers: RequestNumbers, keyed: Keyed): vo
   if (settled.size > settledMax) settled.delete(oldest);
 }
 
-/** Only a hint, which gateways of version 0.2 do not give. */
+/** Only a hint, so a failure does not stop the command. */
 async function askForNumbers(
   { gateway, signer }: SignedSender,
   numbers: RequestNumbers,
@@ -235,7 +249,7 @@ function earlierCommandOf(
   { signed }: Result,
 ): Pick<Result, "request" | "signed"> | undefined {
   if (signed === undefined) return undefined;
-  const envelope = bytesOfBase64(signed);
+  const envelope = base64.decode(signed);
   const reader = createCommandReader(members.cluster);
   if (!reader.read(envelope, 0, envelope.length) || reader.client !== signer.client) return undefined;
   const signature = envelope.subarray(reader.signatureStart, reader.signatureStart + 64);
@@ -268,15 +282,13 @@ async function refresh(
   sending: Sending,
   ask: typeof currentChangesOf = changesOf,
 ): Promise<Known> {
-  const { gateway, signer } = sender;
-  sender.genesis ??= await read<GenesisFile>(sender, "/v1/genesis", sending);
-  const { genesis } = sender;
+  const { gateway, signer, genesis } = sender;
   const changes = await persistInReading(sending, (signal) => ask(gateway, signal));
   const members = membersOf(genesis, changes);
   if (!members.ok) throw new Error(members.reason);
   const validators = [...validatorsOf(members.value).keys()];
   const greetings = await Promise.all(validators.map((node) => signGreeting(members.value.cluster, signer, node)));
   const numbers = numbersOf(genesis.clusterId, signer.client);
-  sender.known = { genesis, members: members.value, changes, greetings: greetings.map(base64Of), numbers };
+  sender.known = { genesis, members: members.value, changes, greetings: greetings.map(base64.encode), numbers };
   return sender.known;
 }

@@ -1,6 +1,8 @@
 /** Says who signed a receipt or a proof, and whose keys could have forged it. Source: docs/clients/receipts.md, What a receipt rests on. */
+
 import type { InForce } from "../wire/configuration.ts";
-import { quorumOf, receiptSignersOf } from "../wire/quorum.ts";
+import { quorumOf } from "../wire/quorum.ts";
+import { listOf } from "./list-of.ts";
 import type { Members } from "./members.ts";
 
 /** For the console, which imports nothing of wire/. */
@@ -13,8 +15,8 @@ export type Trust = {
   /** How many validators their configuration has. */
   readonly validators: number;
   readonly configuration: number;
-  /** False if fewer signed than a receipt has now: version 0.3 took one signature where there were two or three validators. */
-  readonly hasEnoughSigners: boolean;
+  /** A receipt with fewer is refused. */
+  readonly hasEnoughSigners: true;
   /** Which of your files the signers' keys follow from. An index before your configuration rests on the genesis. */
   readonly restsOn: "genesis" | "configuration";
   /** The fewest keys that could forge this for you, and the configuration that they belong to. */
@@ -36,18 +38,12 @@ export function trustOf(members: Members, signing: InForce, nodes: readonly numb
   const weakest = way
     .map((inForce) => ({ inForce, keys: quorumOf(inForce.configuration.validators.length) }))
     .reduce((least, one) => (one.keys < least.keys ? one : least), { inForce: signing, keys: signers.length });
-  const hasEnoughSigners = signers.length >= receiptSignersOf(validators.length);
   const forgers = weakest.inForce === signing ? signersText(signers) : formerText(members, weakest);
-  const sentences = [
-    ...(hasEnoughSigners ? [] : ["Fewer than a quorum signed, as in receipts of Juno 0.3."]),
-    rootText(members, root),
-    forgers,
-  ];
   return {
     signers,
     validators: validators.length,
     configuration: signing.origin.index,
-    hasEnoughSigners,
+    hasEnoughSigners: true,
     restsOn: root === undefined ? "genesis" : "configuration",
     weakest: {
       keys: weakest.keys,
@@ -55,7 +51,7 @@ export function trustOf(members: Members, signing: InForce, nodes: readonly numb
       configuration: weakest.inForce.origin.index,
     },
     signedText: `${listOf(signers)}, ${signers.length} of ${validators.length} validator${validators.length === 1 ? "" : "s"}`,
-    restsOnText: sentences.join(" "),
+    restsOnText: `${rootText(members, root)} ${forgers}`,
   };
 }
 
@@ -87,8 +83,4 @@ function formerText({ configurations }: Members, { inForce, keys }: { inForce: I
       ? `The key of ${listOf(names)}, the only validator ${place},`
       : `The keys of ${keys} of the ${names.length} validators ${place}`;
   return `${who} could forge it, with the later changes of the members.`;
-}
-
-function listOf(names: readonly string[]): string {
-  return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }

@@ -224,6 +224,8 @@ export type Entry = {
   readonly cut?: true;
   readonly events?: readonly ContractEvent[];
   readonly rows?: readonly ChangedRow[];
+  /** The nodes left out events, or shortened a field of one. */
+  readonly cutEvents?: true;
 };
 
 /** A posting in a book. */

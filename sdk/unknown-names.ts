@@ -1,6 +1,7 @@
 /**
  * Decides about a name that its reader does not know, for the gateway and both clients. It may be a field of the program's own, or a wish
- * that is misspelt or misplaced. None is dropped silently: it is refused if it is most likely a wish, and gets a warning otherwise.
+ * that is misspelt or misplaced. A read refuses it, since it may have been meant to change the figures. A command refuses it if it is most
+ * likely a wish, and gets a warning otherwise.
  */
 import { editDistance } from "../state-machine/edit-distance.ts";
 
@@ -14,6 +15,8 @@ export type Names = {
   readonly guarded?: Readonly<Partial<Record<Wish, string>>>;
   /** The idempotency key in effect: a field that only repeats it is harmless. */
   readonly key?: string | undefined;
+  /** Every unknown name is refused. */
+  readonly isRead?: boolean;
   /** Known names whose every lookalike is refused if its value fits. */
   readonly strict?: readonly string[];
   /** Advice on names that are valid elsewhere, and harmless here. */
@@ -54,7 +57,8 @@ const spellings: Readonly<Record<Wish, { readonly always?: RegExp; readonly most
 const nameCharactersMax = 100;
 
 /** The work that depends on the name alone is done once: all items of a batch may have the same field. */
-export function judgeOf(name: string, { known, guarded = {}, key, strict = [], elsewhere = {} }: Names): Judge {
+export function judgeOf(name: string, names: Names): Judge {
+  const { known, guarded = {}, key, strict = [], elsewhere = {}, isRead = false } = names;
   const given = plain(name);
   const own = Object.keys(known);
   const whole = own.find((one) => name.startsWith(`${one}[`) || (name.startsWith(`${one}.`) && one in guarded));
@@ -73,6 +77,7 @@ export function judgeOf(name: string, { known, guarded = {}, key, strict = [], e
     const suspect = suspects.find(({ wish, fits }) => fits(value) && !(wish === "key" && repeatsKey));
     if (suspect !== undefined) return refused(suspect.text);
     if (meant !== undefined && !has(meant) && known[meant]?.(value)) return refused(`is unknown; write ${meant}`);
+    if (isRead) return refused(`is unknown${advice ?? `; a read here takes ${own.join(", ") || "none"}`}`);
     return { isRefused: false, text: `was ignored${advice ?? ""}` };
   };
 }

@@ -1,7 +1,7 @@
 /**
  * Who may act in the state machine, and what a change of them does to the state.
  *
- * Rule   docs/internals/reconfiguration.md
+ * Rule   docs/internals/catching-up.md, Changes of the configuration
  */
 
 import { textOfBytes } from "../hopper/run/codec/canonical.ts";
@@ -13,6 +13,7 @@ import type { OwnTables } from "../hopper/run/tables/own-tables.ts";
 import type { Table } from "../hopper/run/tables/table.ts";
 import { type Bytes, type Data, principal } from "../hopper/run/value.ts";
 import { keepReachedTime } from "./agreed-time.ts";
+import { replacePublisher } from "./module-publishers.ts";
 
 export type Members = {
   /** Public keys of clients by client id. */
@@ -41,6 +42,7 @@ const policyGas = 1_000_000;
  * gas of a signature does not grow with the rotations.
  */
 export function replaceKey(machine: Machine, { from, to }: KeyChange, now: number, retired: ReadonlySet<string>): void {
+  replacePublisher(machine, from, to);
   const circumstances = { signers: new Set([from]), now, gasLimit: policyGas };
   const { failure } = setPolicy(machine, keyPrincipal(from), keyPrincipal(to), circumstances);
   if (failure !== undefined || machine.rules.number < 4) return;

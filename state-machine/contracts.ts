@@ -5,11 +5,14 @@
 
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";
+import { limits } from "../hopper/ir/cost-table.ts";
 import { defaultRules, type Rules } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { decode } from "../hopper/run/codec/decode.ts";
+import { gasOfInput } from "../hopper/run/decoding-gas.ts";
 import type { Signers } from "../hopper/run/execution.ts";
 import {
+  attempt,
   changeRules,
   commandOf,
   createMachine,
@@ -107,7 +110,7 @@ function stopModules({ modules }: Machine, { stopped }: Recheck): void {
 /** A command's data in the log, apart from its payload. */
 export type CommandContext = {
   /** SHA-256 of the public keys that signed, each as a string of 32 characters below 256. */
-  readonly signers: Signers;
+  readonly signers: Signers & Iterable<string>;
   /** Milliseconds since 1970. */
   readonly now: number;
   /** The command's log index. */
@@ -206,13 +209,17 @@ function applyCall(
   const linked = moduleNamed(machine, module);
   // Only the demo's parser checks names of accounts; the module accepts any text.
   if (linked?.ir.path === demoPath) return failed(`Error: ${demoPath} is called by the demo's commands`);
+  const inputGas = gasOfInput(machine.rules, args, wanted, gasLimit);
+  // A call that cannot pay for its arguments ends before they are decoded.
+  if (inputGas > Math.min(gasLimit, limits.gas))
+    return failed(faultText(attempt(machine, { signers, now, gasLimit, inputGas }, true, () => 0)));
   const expect: Expectation[] = [];
   for (const one of wanted) {
     const read = expectationOf(machine, one);
     if (read === undefined) return failed(`Error: no account of a table is expected to change by ${one.table}`);
     expect.push(read);
   }
-  const ran = executeBytes(machine, module, command, args, { signers, now, gasLimit, expect });
+  const ran = executeBytes(machine, module, command, args, { signers, now, gasLimit, expect, inputGas });
   const { failure, value, gasUsed, events, changes } = ran;
   if (failure !== undefined) return failed(faultText(ran));
   const found = linked && commandOf(linked, command);
@@ -244,8 +251,7 @@ export function exportContracts({ machine }: Contracts): Uint8Array {
 }
 
 export type RestoredContracts =
-  | { readonly ok: true; readonly contracts: Contracts }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly contracts: Contracts } | { readonly ok: false; readonly reason: string };
 
 /** Restores what `exportContracts` wrote. */
 export function importContracts(bytes: Uint8Array, options: ContractOptions): RestoredContracts {

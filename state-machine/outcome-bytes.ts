@@ -57,8 +57,7 @@ function sideOf(text: string | null): string {
 }
 
 export type DecodedOutcome =
-  | { readonly ok: true; readonly outcome: Outcome }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly outcome: Outcome } | { readonly ok: false; readonly reason: string };
 
 /** Total: reads what `encodeOutcome` wrote, and refuses any other bytes with a reason. Keeps no reference to `bytes`. */
 export function decodeOutcome(bytes: Uint8Array): DecodedOutcome {

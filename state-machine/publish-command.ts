@@ -22,8 +22,9 @@ import {
 import { decodeContractCommand, mayPublish, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
+import { addPublishers, whyForeign } from "./module-publishers.ts";
 import { failed, type Outcome } from "./outcome.ts";
-import { publishedAlreadyText } from "./published-already.ts";
+import { publishedAlreadyText, replacedText } from "./published-already.ts";
 import { byKey, faultText, placeOf, shownChanges } from "./show-outcome.ts";
 import { mayRun, signersOf } from "./signed-command.ts";
 
@@ -122,6 +123,8 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   const { module } = result;
   const same = machine.rules.number >= 4 ? publishedAs(contracts, module) : undefined;
   if (same !== undefined) return publishedAlready(machine, command, same, checkGas);
+  const foreign = whyForeign(machine, path, source, [...signers]);
+  if (foreign !== undefined) return failed(`Error: ${foreign}`);
   const current = machine.names.get(path)?.current;
   const before = current === undefined ? undefined : checked.get(current);
   const [flaw] = before === undefined || isRebinding(machine, path, source) ? [] : checkUpgrade(before, module);
@@ -135,7 +138,10 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   const publication = { ir, source, imports: module.core.imports, bytes: quotaBytesOf(source, module), checkGas };
   const ran = publish(machine, publication, { ...circumstances, gasLimit: publishGas + checkGas });
   // An upgrade that has only started is included; no module can import it before it is complete.
-  if (ran.failure === undefined) checked.set(module.hash, module);
+  if (ran.failure === undefined) {
+    checked.set(module.hash, module);
+    addPublishers(machine, path, [...signers]);
+  }
   return outcomeOf(machine, ir, ran);
 }
 
@@ -174,8 +180,10 @@ function publishedAs(contracts: Contracts, module: CheckedModule): string | unde
   });
 }
 
-function publishedAlready({ names }: Machine, { path, source }: Publish, hash: string, checkGas = 0): Outcome {
-  const text = publishedAlreadyText(path, hash, names.get(path)?.current ?? hash);
+function publishedAlready({ names, rules }: Machine, { path, source }: Publish, hash: string, checkGas = 0): Outcome {
+  const current = names.get(path)?.current ?? hash;
+  if (rules.number >= 7 && current !== hash) return failed(`Error: ${replacedText(path, hash, current)}`);
+  const text = publishedAlreadyText(path, hash, current);
   return { ok: true, text: `${text}, for ${gasOfSource(source) + checkGas} gas`, diff: [] };
 }
 

@@ -7,7 +7,6 @@
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/codec/canonical.ts";
 import { recentKey } from "../hopper/run/codec/recent-keys.ts";
-import type { Signers } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { chargeAhead, exceedsQuota, quotaExceeded } from "../hopper/run/quota.ts";
 import { quotaBytesOf } from "../hopper/run/tables/row.ts";
@@ -159,7 +158,7 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
     oldMarks.set(spent, true);
     const outcome = run(contracts, inner, {
       ...given,
-      signers: { has: (key) => given.signers.has(key) || signers.has(key) },
+      signers: new Set([...given.signers, ...signers]),
     });
     if (outcome.ok) spent.set(hash, until);
     return withMark(outcome, { key: hash, value: until });
@@ -195,10 +194,26 @@ function accountOf(until: number): string {
   return `marks ${Math.floor(until / width) * width}`;
 }
 
-/** Most commands have one key. A `Set` would have to hash it. */
-function setOf(keys: readonly string[]): Signers {
+function setOf(keys: readonly string[]): CommandContext["signers"] {
   const [only] = keys;
-  return keys.length === 1 ? { has: (key) => key === only } : new Set(keys);
+  return only !== undefined && keys.length === 1 ? new OneKey(only) : new Set(keys);
+}
+
+/** Most commands have one key. A `Set` would have to hash it. */
+class OneKey {
+  readonly #key: string;
+
+  constructor(key: string) {
+    this.#key = key;
+  }
+
+  has(key: string): boolean {
+    return key === this.#key;
+  }
+
+  *[Symbol.iterator](): Iterator<string> {
+    yield this.#key;
+  }
 }
 
 function oldMarkOf({ bytes }: Bytes): Bytes {

@@ -1,4 +1,7 @@
-/** Every state begins with the module of the demo's ledger. Nobody can publish, upgrade or call it. */
+/**
+ * Every state begins with the module of the demo's ledger. Nobody can publish, upgrade or call it.
+ * Its source is part of the state, so not even a comment of hopper/demo/juno.hop may change.
+ */
 
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";

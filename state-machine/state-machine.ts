@@ -34,7 +34,7 @@ import {
   runContractCommand,
   type SignatureCheck,
 } from "./contracts.ts";
-import { demoRefusal } from "./demo-access.ts";
+import { demoRefusal, turnDemoOff } from "./demo-access.ts";
 import { appliedBy, type Reporters, timedUpTo } from "./entry-times.ts";
 import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
@@ -53,6 +53,8 @@ export type StateMachineOptions = Members & {
   readonly rules?: Rules;
   /** The source of the module demo/juno. */
   readonly demo: string;
+  /** Whether an empty state refuses the demo's commands until the admins allow them. Default: false. */
+  readonly beginsWithDemoOff?: boolean;
   readonly signatures: SignatureCheck;
   /** The result of `snapshot`. Without it, the state is empty. */
   readonly state?: Uint8Array;
@@ -148,6 +150,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   });
   const runDemo = startDemo(contracts, demo);
   if (options.state === undefined) appointConsortium(contracts.machine, options);
+  if (options.state === undefined && options.beginsWithDemoOff === true) turnDemoOff(contracts.machine);
   const { modules, own, home } = contracts.machine;
   let now = agreedTime(own.clocks, options.faulty);
   let agreed = agreedState(own.states, present.honest);

@@ -1,6 +1,8 @@
 /**
  * Writes the outcome of a successful call straight into its bytes (outcome-bytes.ts), if it is short and nothing in it has to be cut.
  * show-outcome.ts defines the texts, and writes all other outcomes.
+ *
+ * Gain: without it, a transfer takes 1.43 times as long. Test: test/state-machine/write-success.test.ts
  */
 import type { IrCommand, IrEvent, IrTable } from "../hopper/ir/ir.ts";
 import type { Emitted } from "../hopper/run/execution.ts";

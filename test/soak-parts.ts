@@ -79,20 +79,6 @@ export const parts: readonly Part[] = [
     command: () => ["env", "TEST_LOAD_SECONDS=300", "npx", "ava", "--timeout=10h", "test/e2e/lasting-loads.test.ts"],
   },
   {
-    name: "older releases",
-    share: 1,
-    extraMinutes: 20,
-    command: () => [
-      "env",
-      "TEST_ALL_RELEASES=1",
-      "node",
-      "scripts/run-tests.ts",
-      "--repeats",
-      "test/upgrades/mixed-cluster-older.test.ts",
-      "test/upgrades/under-load-older.test.ts",
-    ],
-  },
-  {
     name: "signatures",
     share: 1,
     extraMinutes: 1,

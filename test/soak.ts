@@ -101,7 +101,7 @@ function runPart(part: Part, minutes: number, seed: number, logs: string, signal
   const [command = "", ...rest] = part.command(minutes, seed);
   const program = command === "node" ? process.execPath : command;
   const child = spawn(program, rest, { cwd: root, detached: true, stdio: ["ignore", "pipe", "pipe"] });
-  const progress = createProgress(process.stderr, `s of ${part.name}`, process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, `s of ${part.name}`);
   const budgetMs = (minutes + (part.extraMinutes ?? 0)) * 60_000;
   let last = "";
   let late = false;

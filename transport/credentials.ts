@@ -82,7 +82,6 @@ export function followRenewals<S extends Server>(server: S, options: TlsOptions)
   });
 }
 
-/** PEM is ASCII: without all other bytes, a file with a byte-order mark or in UTF-16 reads the same. */
 function readPem(file: string): string {
-  return readFileSync(file, "latin1").replace(/[^\t\n\r -~]/g, "");
+  return new TextDecoder("utf-8", { fatal: true }).decode(readFileSync(file));
 }

@@ -5,8 +5,11 @@
  *   Result { request 0, index 0, outcome = u32 (leader + 1, or 0 if there is none) || a tag for each row before }     big-endian
  *   tag = the first 6 bytes of the command's leaf hash
  *
- * No command has the number 0, so clients before 0.4 ignore the row. Nodes before 0.4 do not send it.
+ * No command has the number 0. Answers in stored receipts from before version 0.4 lack this row.
  * Source: docs/reference/wire-format.md, CommandResponse.
+ *
+ * It is a row and not a field, since released clients refuse unknown fields but ignore results for unused numbers. Six
+ * bytes suffice, because the key's own holders make the commands, so a tag only has to withstand accidents.
  */
 import type { ResponseReader } from "./response-reader.ts";
 import type { NodeId } from "./types.ts";

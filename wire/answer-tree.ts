@@ -7,6 +7,8 @@
  *
  * Signed bytes begin with 0x0a, so no message has the hash of a fork. The root of a single answer is its own hash: it is
  * signed like every message with results. Source: docs/reference/wire-format.md, One signature for many answers.
+ *
+ * Gain: answers to 32 clients are encoded and signed 5.6 times as fast. Test: test/client/answer-trees.test.ts
  */
 
 import type { Hash } from "./chain.ts";
@@ -29,8 +31,8 @@ export type AnswerTree = {
   readonly paths: readonly Uint8Array[];
 };
 
-/** Builds the tree over 1 to `answersPerTreeMax` leaves. A hash without a neighbour moves up a level unchanged. */
-export function buildTree(hash: Hash, leaves: readonly Uint8Array[]): AnswerTree {
+/** Builds the tree over 1 to 2^`levels` leaves. A hash without a neighbour moves up a level unchanged. */
+export function buildTree(hash: Hash, leaves: readonly Uint8Array[], levels: number = levelsMax): AnswerTree {
   // Most trees have one leaf, and need no memory for paths.
   const pathBytesMax = (32 - Math.clz32(leaves.length - 1)) * hashBytes;
   const memory = slabPiece(leaves.length * pathBytesMax);
@@ -46,8 +48,7 @@ export function buildTree(hash: Hash, leaves: readonly Uint8Array[]): AnswerTree
     level = levelAbove(hash, level);
   }
   const [root] = level;
-  if (root === undefined || leaves.length > answersPerTreeMax)
-    throw new RangeError(`a tree of ${leaves.length} answers`);
+  if (root === undefined || leaves.length > 2 ** levels) throw new RangeError(`a tree of ${leaves.length} answers`);
   return { root, paths: ends.map((end, leaf) => memory.subarray(leaf * pathBytesMax, end)) };
 }
 
@@ -61,8 +62,13 @@ function levelAbove(hash: Hash, level: readonly Uint8Array[]): Uint8Array[] {
 }
 
 /** The root that a path leads to; undefined if no tree has a path of this length. */
-export function rootOf(hash: Hash, leaf: Uint8Array, path: Uint8Array): Uint8Array | undefined {
-  if (path.length > pathBytesLimit || !Number.isInteger(path.length / hashBytes)) return undefined;
+export function rootOf(
+  hash: Hash,
+  leaf: Uint8Array,
+  path: Uint8Array,
+  levels: number = levelsMax,
+): Uint8Array | undefined {
+  if (path.length > levels * hashBytes || !Number.isInteger(path.length / hashBytes)) return undefined;
   let root = leaf;
   for (let at = 0; at < path.length; at += hashBytes) root = forkOf(hash, root, path, at);
   return root;
@@ -93,10 +99,7 @@ export type AnswerMode = (typeof answerModes)[number];
 
 const highestHelloIds = { paths: 0xffff_ffff, spare: 0xbfff_ffff, spareLeader: 0x9fff_ffff } as const;
 
-/**
- * A client chooses by a further HELLO, which names this id instead of the node's. Nodes before 0.3 take that for a HELLO to another
- * node, and ignore it.
- */
+/** A client chooses by a further HELLO, which names this id instead of the node's. */
 export function helloIdOf(mode: AnswerMode, node: NodeId): NodeId {
   return mode === "alone" ? node : ((highestHelloIds[mode] - node) as NodeId);
 }

@@ -4,8 +4,8 @@
  *   "juno/application"              the version in force
  *   "juno/application HASH NONCE"   the node that is asked tries this version on its state, once for each nonce
  *
- * If the nonce ends with `stepsWanted`, " FROM:TO" follows "passed" for each step. Nodes of Juno 0.6 add nothing.
- * ":CALL" follows a step that has drawn random numbers. Juno 0.7 ignores that.
+ * If the nonce ends with `stepsWanted`, " FROM:TO" follows "passed" for each step.
+ * ":CALL" follows a step that has drawn random numbers.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Change, decodeChange } from "./change.ts";

@@ -5,6 +5,10 @@
  *
  * The check is one pass that allocates nothing. Decoding and encoding again would show the same without a table of
  * fields, but takes five times as long as checking the signature.
+ *
+ * Why Protobuf: other languages need no hand-written codec, and libraries of CBOR and MessagePack differ in what they
+ * accept. The table of fields follows juno.proto by hand. Since unknown fields are refused, a new field needs a new
+ * version of the format, unless it goes only to peers that have asked for it.
  */
 import { certificateBytesMax, commandsPerMessageMax, proofsPerMessageMax, validatorsMax } from "./limits.ts";
 
@@ -90,6 +94,7 @@ export const signedShape: Shape = {
     31: message(shape(uint32, uint32, uint64, uint32)), // LogRequest
     32: message(shape(uint32, uint64, bytes, entries, certificate, uint64)), // LogResponse
     33: message({ ...ping, oneofFrom: 7 }), // Ping
+    34: message(shape(uint64, uint32, uint64, uint32, bytes, bytes)), // Part
   }),
 };
 

@@ -17,6 +17,9 @@ export type Draft = { -readonly [Key in keyof Configuration]: Configuration[Key]
 type Group = "validators" | "standbys" | "clients" | "admins";
 type Member = Configuration["validators"][number];
 
+/** Under earlier rules, a member's name always stands for its present key. Stored configurations of those rules have no marks. */
+export const lastingNamesRules = 7;
+
 /** A refusal inside a step; `nextConfiguration` returns its text. */
 export class Refusal extends Error {}
 
@@ -61,6 +64,7 @@ export function put(checks: ChangeChecks, draft: Draft, step: Put, index: LogInd
   }
   const changesKey = before !== undefined && !sameBytes(before.publicKey, member.publicKey);
   if (changesKey) retire(draft, group, before, index);
+  if (changesKey && !isNode && draft.rules >= lastingNamesRules) markPrincipal(draft, step, before);
   const others = membersOf(draft, group).filter(({ id }) => id !== member.id);
   setGroup(
     draft,
@@ -93,6 +97,20 @@ function requireKey(checks: ChangeChecks, draft: Draft, { possession }: Put, { n
 function retire(draft: Draft, group: Group, { id, publicKey }: Member, lastIndex: LogIndex): void {
   const retired = { role: retiredRoleOf(group), id, publicKey, lastIndex };
   draft.retired = [...draft.retired, retired].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
+}
+
+/**
+ * A member's name stands for its first key since its last theft. After a rotation with the old key's consent, the new key signs for
+ * that one. Without consent, a thief may have left policies or mandates on it, so the name moves to the new key.
+ */
+function markPrincipal(draft: Draft, { role, consent }: Put, old: Member): void {
+  const marked = draft.retired.find((one) => one.isPrincipal && one.role === role && one.id === old.id);
+  if (consent.length === 0)
+    draft.retired = draft.retired.map((one) => (one === marked ? { ...one, isPrincipal: undefined } : one));
+  else if (marked === undefined)
+    draft.retired = draft.retired.map((one) =>
+      sameBytes(one.publicKey, old.publicKey) ? { ...one, isPrincipal: true } : one,
+    );
 }
 
 export function remove(draft: Draft, group: Group, member: Member, index: LogIndex): void {

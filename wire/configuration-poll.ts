@@ -6,7 +6,7 @@
  * In    connections that open and close, answers (CFG!), the time
  * Out   requests (CFG?)
  * Owns  the newest configuration that is proven
- * Rule  docs/internals/reconfiguration.md
+ * Rule  docs/internals/catching-up.md, Changes of the configuration
  */
 import type { Hash } from "./chain.ts";
 import type { ChangeChecks } from "./change-members.ts";
@@ -55,8 +55,6 @@ export type ConfigurationPoller = Parts & {
   readonly answered: Set<NodeId>;
   /** When each node was last asked. */
   readonly askedAt: Map<NodeId, number>;
-  /** Nodes of version 0.1 close the connection that brings a request: when they did. */
-  readonly closedAt: Map<NodeId, number>;
   /** When each node was last asked again although its answer had proved nothing new. */
   readonly repeatedAt: Map<NodeId, number>;
   /** The node whose answer is due. */
@@ -73,8 +71,6 @@ const restMs = 1000;
 const othersMs = 60_000;
 /** Milliseconds until the same node is asked again. */
 const againMs = 10_000;
-/** Milliseconds until a node that closed the connection is asked again: it may have been upgraded, or only restarted. */
-const closedMs = 600_000;
 
 /** Begins with a configuration that the caller trusts: that of the genesis, or a stored one. */
 export function createPoller(parts: Parts, newest: InForce): ConfigurationPoller {
@@ -89,7 +85,6 @@ export function createPoller(parts: Parts, newest: InForce): ConfigurationPoller
     connected: new Set(),
     answered: new Set(),
     askedAt: new Map(),
-    closedAt: new Map(),
     repeatedAt: new Map(),
     waitingFor: undefined,
     restsUntil: 0,
@@ -104,13 +99,9 @@ export function addNode(poller: ConfigurationPoller, node: NodeId, now: number):
 }
 
 export function removeNode(poller: ConfigurationPoller, node: NodeId, now: number): void {
-  const { connected, askedAt, reports, closedAt } = poller;
-  connected.delete(node);
+  poller.connected.delete(node);
   // Another node has to send the changes in its place.
   if (poller.answered.delete(node)) poller.restsUntil = Math.min(poller.restsUntil, now + restMs);
-  const isAsked = now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs;
-  // No node of version 0.1 runs after a change: then the node has restarted, or refused the key.
-  if (isAsked && !reports.has(node) && poller.newest.configuration.index === 0) closedAt.set(node, now);
   if (poller.waitingFor !== node) return;
   poller.waitingFor = undefined;
   poller.restsUntil = now;
@@ -125,11 +116,10 @@ export function forgetReport({ answered, reports, askedAt }: ConfigurationPoller
 
 /** To be called now and then, and with `isUrgent` when nodes do not answer as they should: they may be members no longer. */
 export function askNext(poller: ConfigurationPoller, now: number, isUrgent = false): void {
-  const { connected, askedAt, closedAt, restsUntil } = poller;
+  const { connected, askedAt, restsUntil } = poller;
   if (now < restsUntil && !isUrgent) return;
   const isOpen = (node: NodeId) =>
-    now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? restMs : againMs) &&
-    now - (closedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? againMs : closedMs);
+    now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? restMs : againMs);
   const [node] = [...connected].filter(isOpen).sort((a, b) => (askedAt.get(a) ?? 0) - (askedAt.get(b) ?? 0));
   if (node === undefined) return;
   askNode(poller, node, now);

@@ -22,6 +22,7 @@ export const domainOf: { readonly [Case in BodyCase]: string } = {
   commitVote: "juno/cv",
   timeout: "juno/to",
   ping: "juno/ping",
+  part: "juno/part",
   requestVote: "juno/rv",
   requestVoteResponse: "juno/rvr",
   syncRequest: "juno/sync?",
@@ -49,6 +50,7 @@ export function isOfConfiguration(kind: BodyCase): boolean {
     case "commitVote":
     case "timeout":
     case "ping":
+    case "part":
     case "requestVote":
     case "requestVoteResponse":
       return true;

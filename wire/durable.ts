@@ -60,7 +60,7 @@ export type Write = {
 /** Durable state as a node reads it when it starts. */
 export type Durable = InForce & {
   readonly term: Term;
-  /** It counts only if it names `term`: older versions enter terms without replacing it. */
+  /** It counts only if it names `term`: a store may have entered later terms under version 0.12. */
   readonly termProof?: TermProof | undefined;
   readonly vote: Vote | undefined;
   readonly lock: Certificate | undefined;

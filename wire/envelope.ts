@@ -173,6 +173,7 @@ export function senderOf(body: Body): number {
     case "snapshotRequest":
       return body.value.client;
     case "appendEntries":
+    case "part":
       return body.value.leader;
     case "requestVote":
       return body.value.candidate;

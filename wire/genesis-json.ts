@@ -16,6 +16,7 @@ export type ListedOrigin = {
     readonly id: number;
     readonly publicKey: string;
     readonly lastIndex: number;
+    readonly isPrincipal?: boolean;
   }[];
 };
 

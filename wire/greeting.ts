@@ -6,7 +6,7 @@
  * It is a SYNC request that nodes of every version ignore: for the highest possible index, and a lock at the genesis.
  * The hash of that lock holds the id of the greeted node and, before it, one byte that says whether the dialer wants
  * hints (hints.ts). The byte before that is the number of validators from which on the dialer votes through the leader, or 0.
- * The byte before that one is 1 if the dialer reads pings.
+ * The byte before that one is 1: version 0.13 pings only peers that set it. The byte before it is 1 if the dialer reads parts.
  */
 import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
 
@@ -14,16 +14,14 @@ import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
 export type Greeting = {
   /** The number of validators from which on it votes through the leader; 0 if it never does. */
   readonly throughLeaderFrom: number;
-  readonly readsPings: boolean;
+  readonly readsParts: boolean;
 };
-
-/** Stands for a peer that has not greeted, or whose connections have closed. */
-export const noGreeting: Greeting = { throughLeaderFrom: 0, readsPings: false };
 
 const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
 export function greetingOf(node: NodeId, to: NodeId, wantsHints = false, throughLeaderFrom = 0): Body {
   const hash = new Uint8Array(32) as Digest;
+  hash[24] = 1;
   hash[25] = 1;
   hash[26] = throughLeaderFrom;
   hash[27] = wantsHints ? 1 : 0;
@@ -46,5 +44,5 @@ export function asksForHints({ $case, value }: Body): boolean {
 
 export function greetingIn({ $case, value }: Body): Greeting {
   const hash = $case === "syncRequest" ? value.want?.hash : undefined;
-  return { throughLeaderFrom: hash?.[26] ?? 0, readsPings: hash?.[25] === 1 };
+  return { throughLeaderFrom: hash?.[26] ?? 0, readsParts: hash?.[24] === 1 };
 }

@@ -2,7 +2,8 @@
  * Hints: bytes that follow an envelope as a field that is not signed, and help to check signatures. Only members that ask for them get them.
  *
  * In an AE they are the x-coordinate of R for each command, which the leader computed when it checked the command's signature. With them
- * a follower checks at less cost, and no verdict depends on them. In a CMDR they are a path (answer-tree.ts).
+ * a follower checks at less cost, and no verdict depends on them. In a CMDR they are a path (answer-tree.ts),
+ * and in a PART the part itself (parts.ts).
  * Source: docs/reference/wire-format.md, Hints.
  */
 import { hintsTag, signatureTag, signedTag } from "./command-tags.ts";

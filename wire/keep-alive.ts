@@ -9,12 +9,12 @@ export const keepAlive: Uint8Array = utf8ToBytes("juno/alive");
 
 const highestHelloId = 0x83ff_ffff;
 
-/** A client asks for keep-alives by a further HELLO, which names this id instead of the node's. Nodes before 0.7 ignore it. */
+/** A client asks for keep-alives by a further HELLO, which names this id instead of the node's. */
 export function helloIdOfKeepAlives(node: NodeId): NodeId {
   return (highestHelloId - node) as NodeId;
 }
 
-/** A follower of the log asks by this request, since a standby or former member may send no HELLO. Nodes before 0.8 ignore it. */
+/** A follower of the log asks by this request, since a standby or former member may send no HELLO. */
 export function keepAliveRequest(client: ClientId, node: NodeId): Body {
   return {
     $case: "configurationRequest",

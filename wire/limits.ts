@@ -31,14 +31,14 @@ export const batchCommandsMax = 2000;
 export const batchBytesMax: number = 1024 * 1024;
 
 /**
- * Bound of a leader's uncommitted log. A single certificate may commit all of it, and a single answer must then hold
- * all of it: nodes of version 0.1 accept no other.
+ * Bound of a leader's uncommitted log. A single certificate may commit all of it, and a single answer then holds
+ * all of it.
  */
 export const uncommittedEntriesMax: number = commandsPerMessageMax;
 export const uncommittedBytesMax: number = entriesBytesMax;
 /**
  * Bound of the uncommitted log that a follower accepts from a leader, since it takes memory. It is higher than what
- * leaders propose: leaders of version 0.1 have no bound and may start their term with a long log.
+ * leaders propose: a new leader starts its term with the log that it has inherited, whatever its length.
  */
 export const acceptedEntriesMax: number = 4 * uncommittedEntriesMax;
 export const acceptedBytesMax: number = 4 * uncommittedBytesMax;

@@ -4,8 +4,6 @@
  *
  *   question = "juno/members"
  *   outcome  = 04 || u64 index of the configuration        big-endian
- *
- * Nodes before version 0.13 pass the question to their state machine, whose outcome begins with 00.
  */
 
 export const membersQuestion: Uint8Array = Uint8Array.from("juno/members", (letter) => letter.charCodeAt(0));

@@ -1,6 +1,13 @@
 /** Checks the form of a decoded message: numbers, lengths and counts in range. Signatures are checked elsewhere. */
 import type { Carried } from "./carried.ts";
-import { commandsPerMessageMax, controlBytesMax, payloadBytesMax, questionBytesMax, validatorsMax } from "./limits.ts";
+import {
+  commandsPerMessageMax,
+  controlBytesMax,
+  frameBytesMax,
+  payloadBytesMax,
+  questionBytesMax,
+  validatorsMax,
+} from "./limits.ts";
 import type {
   Body,
   Certificate,
@@ -73,6 +80,12 @@ function flawOfControl(body: Body): string | undefined {
       return body.value.term < 1 ? "term is not positive" : undefined;
     case "ping":
       return flawOfPing(body.value);
+    case "part": {
+      const { term, frameBytes, holders, root } = body.value;
+      if (term < 1) return "term is not positive";
+      if (frameBytes > frameBytesMax || holders.length > validatorsMax / 8) return "part out of range";
+      return isDigest(root) ? undefined : "digest is not 32 bytes";
+    }
     case "requestVote": {
       const { term, lock, timeout } = body.value;
       if (term < 1) return "term is not positive";

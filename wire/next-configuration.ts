@@ -3,7 +3,7 @@
  * that the change's signers must have signed, and depends on nothing outside its arguments.
  *
  * It does not check which nodes are reachable: that could prevent a repair. The command line warns instead.
- * Source: docs/internals/reconfiguration.md.
+ * Source: docs/internals/catching-up.md, Changes of the configuration.
  */
 import { approvalInput, type Change, decodeChange, decodeReady, type Step } from "./change.ts";
 import { type ChangeChecks, type Draft, groupOf, membersOf, put, Refusal, refuse, remove } from "./change-members.ts";

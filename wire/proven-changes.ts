@@ -8,7 +8,7 @@
  *   - while none is confirmed, the one from which more changes follow
  *   - neither if both are confirmed: more than f validators lie, and a person has to look at both
  *
- * Source: docs/internals/reconfiguration.md.
+ * Source: docs/internals/catching-up.md, Changes of the configuration.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Hash } from "./chain.ts";

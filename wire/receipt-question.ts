@@ -5,7 +5,7 @@
  *   outcome  = 03 || SHA-256(inner question) || inner outcome
  *
  * The inner question is a query, or `juno/result CLIENT REQUEST`. The inner outcome of that is a `CommandResponse` with nothing but the
- * request's result, and empty if the node no longer has it. Nodes of older versions answer with an ordinary error.
+ * request's result, and empty if the node no longer has it.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";

@@ -1,7 +1,6 @@
 /**
  * The outcome of a command that can no longer take effect, because its request number belongs to another command or is
- * below its client's window, or that is not accepted now. Such a result has no log index. Clients of older versions know
- * only `void` and ignore the others.
+ * below its client's window, or that is not accepted now. Such a result has no log index.
  *
  * Source: docs/reference/wire-format.md, CommandResponse.
  */

@@ -5,6 +5,8 @@
  *
  * A client that has not asked takes such a row for the refusal of another command, and ignores it. So nobody can make a short result pass
  * for a whole one. Source: docs/reference/wire-format.md, Short answers.
+ *
+ * Gain: the links carry about half of the bytes. Test: test/client/short-answers.test.ts
  */
 
 import { tagAt, tagIn } from "./answer-trailer.ts";
@@ -25,7 +27,7 @@ const lineFeed = 0x0a;
 const gasEnding = [..." gas"].map((character) => character.charCodeAt(0));
 const forWord = [..." for "].map((character) => character.charCodeAt(0));
 
-/** A client chooses by a further HELLO, which names this id instead of the node's. Nodes before 0.4 ignore it. */
+/** A client chooses by a further HELLO, which names this id instead of the node's. */
 export function helloIdOfLength(length: AnswerLength, node: NodeId): NodeId {
   return (highestHelloIds[length] - node) as NodeId;
 }

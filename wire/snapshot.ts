@@ -3,7 +3,6 @@
  *
  * The manifest lists the hashes of all chunks. Its own hash is the snapshot's root, which validators put into the log as
  * the hash of their state. So a few signed commands prove every byte of a snapshot to anyone who knows the validators.
- * Source: docs/internals/requests.md, Validators as clients.
  */
 import type { Hash } from "./chain.ts";
 import { createCommandReader } from "./command-reader.ts";

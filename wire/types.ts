@@ -60,6 +60,7 @@ export type AppendEntries = Branded<proto.AppendEntries>;
 export type PointVote = Branded<proto.AppendEntriesResponse | proto.CommitVote>;
 export type Nack = Branded<proto.Nack>;
 export type Timeout = Branded<proto.Timeout>;
+export type Part = Branded<proto.Part>;
 export type Ping = Branded<proto.Ping>;
 /** A certificate of any kind. It proves that its term has begun. */
 export type TermProof = NonNullable<Ping["proof"]>;

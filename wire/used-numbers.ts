@@ -4,8 +4,6 @@
  *
  *   question = "juno/numbers"
  *   outcome  = 02 || u64 command || u64 query        big-endian
- *
- * Nodes of older versions pass the question to their state machine, whose outcome begins with 00.
  */
 
 export type UsedNumbers = {

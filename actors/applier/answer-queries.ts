@@ -5,7 +5,8 @@ import { type ClientId, type LogIndex, type Query, sameBytes } from "../../wire/
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
 import { type Post, tally } from "../mailbox.ts";
 import type { QueryLimit, State, StateMachine } from "./applier-state.ts";
-import { addQuery, isLong, isPaused, pauseAfter, releaseLate, removeDue } from "./queries.ts";
+import { mayAnswer } from "./disagreement.ts";
+import { addQuery, comesAgain, isLong, isPaused, pauseAfter, releaseLate, removeDue } from "./queries.ts";
 import { keptResult } from "./results-kept.ts";
 
 type Answer = {
@@ -46,7 +47,13 @@ function answerSome(state: State, waiting: readonly Query[]): Query[] {
     queryLimit?.covers(innerQuestionOf(question) ?? question) === true;
   const { covered = [], others = [] } = Object.groupBy(waiting, (query) => (isCovered(query) ? "covered" : "others"));
   const answered = new Set([...answerTurn(state, others), ...answerTurn(state, covered, queryLimit)]);
-  return waiting.filter((query) => !answered.has(query));
+  const now = state.io.now();
+  const { dropped = [], left = [] } = Object.groupBy(
+    waiting.filter((query) => !answered.has(query)),
+    (query) => (comesAgain(state.queries, query, now) ? "dropped" : "left"),
+  );
+  for (const query of dropped) state.answered.push(drop(state, query, "dropped"));
+  return left;
 }
 
 /** Returns the queries that it has answered. */
@@ -55,13 +62,27 @@ function answerTurn(state: State, waiting: readonly Query[], limit?: QueryLimit)
   const queries = waiting.filter(({ client }) => !isPaused(state.queries, client, now));
   if (queries.length === 0) return [];
   const turn: Turn = { answers: [], begun: undefined };
-  if (limit === undefined) runTurn(state, queries, turn);
-  else limit.run(() => runTurn(state, queries, turn));
+  const run = (): void => runTurn(state, queries, turn);
+  if (limit === undefined) run();
+  const isSpared = limit?.run(run) === "spared";
   const { answers, begun } = turn;
   // The limit has stopped this query. Asking again gives the machine's refusal, and the client pauses for the whole time.
-  if (begun !== undefined && begun.query !== answers.at(-1)?.query) answers.push(answerOf(state, begun));
-  for (const answer of answers) postAnswer(state, answer);
-  return answers.map(({ query }) => query);
+  if (begun !== undefined && begun.query !== answers.at(-1)?.query)
+    answers.push(answerOf(state, isSpared ? { ...begun, startedAt: state.io.now() } : begun));
+  const repeats = answers.flatMap((answer) => repeatsOf(answer, queries));
+  for (const { query, startedAt, endedAt } of answers) pauseAfter(state.queries, query.client, startedAt, endedAt);
+  for (const answer of [...answers, ...repeats]) postAnswer(state, answer);
+  return [...answers, ...repeats].map(({ query }) => query);
+}
+
+/** A long query is its client's last one in a turn. Its outcome also answers the later ones with the same question. */
+function repeatsOf(answer: Answer, queries: readonly Query[]): Answer[] {
+  const { query: first, outcome, startedAt, endedAt } = answer;
+  if (!isLong(endedAt - startedAt)) return [];
+  return queries
+    .slice(queries.indexOf(first) + 1)
+    .filter(({ client, question }) => client === first.client && sameBytes(question, first.question))
+    .map((query) => ({ ...answer, query, outcome: outcome.slice() }));
 }
 
 function runTurn(state: State, queries: readonly Query[], turn: Turn): void {
@@ -83,9 +104,12 @@ function answerOf(state: State, { query, startedAt }: Pick<Answer, "query" | "st
   return { query, outcome, startedAt, endedAt: state.io.now() };
 }
 
-function postAnswer(state: State, { query, outcome, startedAt, endedAt }: Answer): void {
+function postAnswer(state: State, { query, outcome }: Answer): void {
   const { client, request } = query;
-  pauseAfter(state.queries, client, startedAt, endedAt);
+  if (!mayAnswer(state.comparisons, client) && !sameBytes(query.question, membersQuestion)) {
+    state.answered.push(doneWith(query));
+    return;
+  }
   tally(state.counters, "queries answered");
   state.answered.push(
     { to: "sender", mail: { kind: "queryResponse", client, request, index: state.appliedIndex, outcome } },
@@ -111,9 +135,12 @@ function stateOutcomeOf(machine: StateMachine, question: Uint8Array, client: Cli
 export function addOrDropQuery(state: State, query: Query): readonly Post[] {
   if (sameBytes(query.question, numbersQuestion)) return [answerNumbers(state, query), doneWith(query)];
   const flaw = addQuery(state.queries, query, state.appliedIndex, state.io.now());
-  if (flaw === undefined) return [];
-  tally(state.counters, `queries ${flaw}`);
-  return [doneWith(query)];
+  return flaw === undefined ? [] : [drop(state, query, flaw)];
+}
+
+function drop(state: State, query: Query, reason: string): Post {
+  tally(state.counters, `queries ${reason}`);
+  return doneWith(query);
 }
 
 function doneWith({ client }: Query): Post {

@@ -25,9 +25,9 @@ export type QueryLimit = {
   readonly covers: (question: Uint8Array) => boolean;
   /**
    * Calls `queries`, which may ask only covered questions. If the time runs out, that function is stopped at any point,
-   * and the machine refuses the question that it was answering from then on.
+   * and the machine refuses the question that it was answering from then on, unless it returns "spared": that question gets another run.
    */
-  readonly run: (queries: () => void) => void;
+  readonly run: (queries: () => void) => "spared" | undefined;
 };
 
 /** A deterministic state machine: equal commands in equal order give equal outcomes and hashes on every node. */

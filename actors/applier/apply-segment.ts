@@ -30,7 +30,7 @@ export function applySegment(state: State, segment: Segment): void {
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
   const verified = state.io.verifiedIn?.(entries);
   if (state.tree !== undefined) beginLeaves(state.tree, entries.count, state.io.startHasher);
-  for (const last = lastOf(segment); state.appliedIndex < last; ) {
+  for (const last = lastOf(segment); state.appliedIndex < last;) {
     applyUpTo(state, segment, nextStop(state, last), verified);
     const index = state.appliedIndex;
     if (index % state.expiry.entries === 0 && state.io.machine.boundsStorage?.())

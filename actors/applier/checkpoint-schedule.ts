@@ -3,7 +3,7 @@
  *
  * Rule  a checkpoint follows the one before after the interval: later if that state was large, and sooner after enough gas. The count
  *       begins again at each agreed checkpoint, also at one that this replica has missed. So replicas with equal intervals
- *       get in step. Source: docs/decisions/0020-checkpoints.md
+ *       get in step.
  */
 import { gasAt, type RecentGas, recordGas } from "./recent-gas.ts";
 

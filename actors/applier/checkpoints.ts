@@ -23,7 +23,7 @@ import { type FrozenSnapshot, reportFormat } from "./snapshot.ts";
 /** `hash` has one character for each of its 32 bytes. */
 export type Checkpoint = { readonly index: number; readonly format: number; readonly hash: string };
 
-/** `plainHash` is SHA-256 of the state's bytes: validators of version 0.1 report that, under format 1. */
+/** `plainHash` is SHA-256 of the state's bytes: logs of version 0.1 have reports of that, under format 1. */
 type OwnCheckpoint = Checkpoint & { readonly plainHash?: string };
 
 /** The destination of an encoded state. */

@@ -1,5 +1,6 @@
 /** Puts the queued answers of all clients into mail for the sender, which signs each piece of mail once. */
 
+import { sharedMemory } from "../../pools/shared-memory.ts";
 import { answersPerTreeMax } from "../../wire/answer-tree.ts";
 import { slabPiece } from "../../wire/slab.ts";
 import type { ClientId } from "../../wire/types.ts";
@@ -57,7 +58,7 @@ export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>, isSende
 function joined(runs: readonly Run[], bytes: number, isSenderNear: boolean): Uint8Array {
   const results = isSenderNear
     ? slabPiece(bytes)
-    : new Uint8Array(bytes < sharedBytesMin ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes));
+    : new Uint8Array(bytes < sharedBytesMin ? new ArrayBuffer(bytes) : sharedMemory(bytes));
   let at = 0;
   for (const { chunk, start, end } of runs) {
     results.set(chunk.subarray(start, end), at);

@@ -5,7 +5,7 @@
  *       If a quorum has other outcomes, this node stops. Source: docs/operating/recovery.md
  */
 
-import { validatorClientsFrom } from "../../wire/commanders.ts";
+import { changersFrom, validatorClientsFrom } from "../../wire/commanders.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { type ClientId, textOfBytes } from "../../wire/types.ts";
 import type { State } from "./applier-state.ts";
@@ -38,6 +38,14 @@ export function createComparisons(): Comparisons {
 
 export function disagreementOf({ results, states }: Comparisons): Disagreement | undefined {
   return results.disagreement ?? states.disagreement;
+}
+
+/**
+ * During a disagreement, each side may have the f+1 answers that a client believes. So only changes of the configuration and the nodes'
+ * own commands get answers. A client asks again until it has one.
+ */
+export function mayAnswer(comparisons: Comparisons, client: ClientId): boolean {
+  return client >= changersFrom || disagreementOf(comparisons) === undefined;
 }
 
 export function disagreementText({ about, index }: Disagreement): string {

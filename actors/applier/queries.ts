@@ -33,6 +33,8 @@ export const waitMs = 400;
 /** After a query that took longer than `shortMs`, its client pauses for this many times its duration. */
 const pauseFactor = 3;
 const shortMs = 1;
+/** Clients repeat an unanswered query this often. */
+const repeatMs = 1000;
 
 export function createQueries(): Queries {
   return { ready: [], later: [], next: 0 as LogIndex, pausedUntil: new Map(), highestOf: new Map() };
@@ -94,6 +96,11 @@ export function releaseLate(queries: Queries, now: number): void {
 
 export function isPaused({ pausedUntil }: Queries, client: ClientId, now: number): boolean {
   return now < (pausedUntil.get(client) ?? 0);
+}
+
+/** True if a query need not wait: unless its client has an answer by then, a repeat comes before the pause ends. */
+export function comesAgain(queries: Queries, { client }: Query, now: number): boolean {
+  return isPaused(queries, client, now + repeatMs);
 }
 
 export function isLong(queryMs: number): boolean {

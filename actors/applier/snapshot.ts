@@ -29,12 +29,12 @@ import {
 } from "./results-kept.ts";
 import { bytesOf, freeze, partWidth, type ResultsMemory, thaw } from "./results-memory.ts";
 
-/** Increase it when the same state gives other bytes: nodes compare only hashes of the same format. */
+/** Increase it, and `reportFormat`, when the same log gives other bytes: nodes compare only hashes of the same format. */
 export const snapshotFormat = 1;
 
 /**
  * The number under which validators report the hash of such a snapshot: the root of its manifest (wire/snapshot.ts). Under
- * number 1, version 0.1 reports SHA-256 of all bytes.
+ * number 1, logs of version 0.1 have SHA-256 of all bytes.
  */
 export const reportFormat = 2;
 
@@ -134,7 +134,7 @@ function* piecesOfClient(
   yield head;
   for (const run of runs) {
     const places = placesOf(memory, run, highest);
-    for (let from = 0; from < places.length; ) {
+    for (let from = 0; from < places.length;) {
       let to = from;
       let size = 0;
       for (let next = places[to]; next !== undefined && size < pieceBytes; next = places[++to]) {

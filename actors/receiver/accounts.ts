@@ -7,7 +7,7 @@
  *
  * Some costs of a client are *waste*: failed checks, copies in a batch, and answers that it has had several times. Commits do not pay for those,
  * and all clients share one small allowance for them.
- * Source: docs/internals/flow-control.md, Accounts.
+ * Source: docs/internals/requests.md, Accounts.
  */
 import type { ClientId, NodeId } from "../../wire/types.ts";
 

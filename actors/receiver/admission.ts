@@ -53,7 +53,7 @@ export type Admitted = {
   readonly malformedCommands: number;
   /** True if a command may be refused although its client signed it; see members.ts. */
   readonly isSpecial: boolean;
-  /** The leader's hint for each entry of an AE (wire/hints.ts). */
+  /** The leader's hint for each entry of an AE (wire/hints.ts), or the part of a PART. */
   readonly hints?: Uint8Array | undefined;
 };
 
@@ -81,8 +81,8 @@ export function admit(members: Members, entrance: Entrance, received: Uint8Array
   if (signedByClient(kind) !== (entrance === "client")) return refuse(`${kind} at the ${entrance} entrance`);
   const key = keyOfSender(members, kind, opened.signer);
   if (key === undefined) return refuse(`unknown ${entrance}`);
-  if (hints !== undefined && (kind !== "appendEntries" || hints.length !== carried.count * hintBytes))
-    return refuse("hints that do not fit the message");
+  const mayHaveHints = kind === "part" || (kind === "appendEntries" && hints?.length === carried.count * hintBytes);
+  if (hints !== undefined && !mayHaveHints) return refuse("hints that do not fit the message");
   const proofs = certificatesOf(opened);
   const checks: CheckItem[] = isSigned
     ? []
@@ -216,6 +216,7 @@ function laneOf(opened: Opened): LaneName {
     case "relay":
       return "commands";
     case "appendEntries":
+    case "part":
     case "syncResponse":
       return "appends";
     default:

@@ -1,6 +1,9 @@
 /**
  * A fast path for floods of single commands: frames that one connection delivered in a row are admitted and queued as one item, like a
  * client's batch. Each command keeps its checks and its costs. All other runs take the plain path of frames.ts, frame by frame.
+ *
+ * Gain: a lone validator's receiver needs 0.54 to 0.64 times its time in a flood. Test:
+ * test/actors/command-run.test.ts
  */
 import { isConfigurationCommand } from "../../wire/configuration.ts";
 import { tally } from "../mailbox.ts";

@@ -3,7 +3,7 @@
  * sends closes its connection.
  */
 
-import type { ClientId } from "../../wire/types.ts";
+import type { ClientId, Part } from "../../wire/types.ts";
 import { tally } from "../mailbox.ts";
 import {
   type Account,
@@ -23,6 +23,7 @@ import { copiesIn, framesIn, isOfOneClient } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { inspectDropped, passGate, unpaidRelay } from "./gate.ts";
 import { ownConnection } from "./own-command.ts";
+import { type Released, receivePart, releaseAppends, waitsForParts } from "./parts.ts";
 import { enter, mayEnter, regulatePeer } from "./peer-entrance.ts";
 import { dropPeers, type PeerArrival } from "./peer-lane.ts";
 import { peerOf } from "./peers.ts";
@@ -45,8 +46,7 @@ export function receiveFrame(state: State, entrance: Entrance, connection: numbe
     return;
   }
   const admitted = result.value;
-  const items = admitted.checks.length + rowCount(admitted.commands) + admitted.malformedCommands;
-  charge(state.accounts, payer, costOfReading(0, items, 0));
+  chargeItems(state, payer, admitted);
   if (entrance === "peer" && admitted.opened?.signer === state.config.self) {
     // This node counts its own votes already, and must not answer its own request if someone replays it.
     refuse(state, connection, ownMessage);
@@ -54,6 +54,10 @@ export function receiveFrame(state: State, entrance: Entrance, connection: numbe
   }
   if (entrance === "peer") receiveFromPeer(state, admitted, connection);
   else receiveFromClient(state, admitted, connection);
+}
+
+function chargeItems({ accounts }: State, payer: Account, { checks, commands, malformedCommands }: Admitted): void {
+  charge(accounts, payer, costOfReading(0, checks.length + rowCount(commands) + malformedCommands, 0));
 }
 
 function dropFromPeer(state: State, connection: number, payer: Account, frame: Uint8Array, reason: string): void {
@@ -89,6 +93,13 @@ function queueRelayed(state: State, arrival: PeerArrival): void {
 
 function receiveFromPeer(state: State, admitted: Admitted, connection: number): void {
   const before = state.peers.byConnection.get(connection);
+  const body = admitted.opened?.body;
+  if (body?.$case === "part") {
+    // The leader has signed it, so it does not show whose connection this is.
+    if (before === undefined) refuse(state, connection, "a part from a stranger");
+    else keepPart(state, { admitted, connection, peer: before, payer: before.account }, body.value);
+    return;
+  }
   const found = peerOf(state.peers, connection, admitted, () => isSenderValid(state, admitted));
   if (!found.ok) {
     refuse(state, connection, found.reason);
@@ -100,12 +111,42 @@ function receiveFromPeer(state: State, admitted: Admitted, connection: number): 
     if (peer.held) state.io.hold(connection, true);
   }
   const arrival = { admitted, connection, peer, payer: peer.account };
-  if (mayEnter(state, arrival)) {
+  const isWaiting = body?.$case === "appendEntries" && waitsForParts(state, arrival, body.value.prevIndex);
+  if (!isWaiting && mayEnter(state, arrival)) {
     if (admitted.lane !== "commands") enter(state, arrival);
     // Relayed commands never stop the reading of a connection, since it carries votes too. Dropped ones are relayed again.
     else queueRelayed(state, arrival);
   }
   regulatePeer(state, peer);
+}
+
+function keepPart(state: State, arrival: PeerArrival, part: Part): void {
+  const flaw = receivePart(state, arrival, part);
+  if (flaw !== undefined) refuse(state, arrival.connection, flaw);
+  enterAppends(state);
+  regulatePeer(state, arrival.peer);
+}
+
+/** Puts the AEs into their lane that have waited for parts. */
+export function enterAppends(state: State): void {
+  for (const released of releaseAppends(state)) {
+    const arrival = "admitted" in released ? released : admitRebuilt(state, released);
+    if (arrival !== undefined && mayEnter(state, arrival)) enter(state, arrival);
+  }
+}
+
+/** Each part had the leader's signature. So if they give no AE of that leader, it alone is to blame. */
+function admitRebuilt(
+  state: State,
+  { peer, connection, frame }: Exclude<Released, PeerArrival>,
+): PeerArrival | undefined {
+  const result = passGate(state, "peer", peer.account, frame);
+  if (result.ok) chargeItems(state, peer.account, result.value);
+  const opened = result.ok ? result.value.opened : undefined;
+  if (result.ok && opened?.body.$case === "appendEntries" && opened.signer === peer.node)
+    return { admitted: result.value, connection, peer, payer: peer.account };
+  refuse(state, connection, "parts that give no AE");
+  return undefined;
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { VoteKind } from "../../consensus/evidence-book.ts";
 import { passedCertificateIn } from "../../wire/certificate.ts";
-import { type LogIndex, type NodeId, type Term, textOfBytes } from "../../wire/types.ts";
+import { type LogIndex, type NodeId, type Part, type Term, textOfBytes } from "../../wire/types.ts";
 import { isPointVote } from "../../wire/vote-codec.ts";
 import type { Admitted } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
@@ -80,6 +80,12 @@ export function isLate(known: KnownVotes, { opened, commands, malformedCommands 
     default:
       return false;
   }
+}
+
+/** True if a part's batch is committed, or is not of this term's leader or a later one. */
+export function isLatePart({ term, leader, committedUpTo }: KnownVotes, part: Part): boolean {
+  const isOfOtherLeader = part.term === term && leader !== undefined && part.leader !== leader;
+  return part.term < term || isOfOtherLeader || part.lastIndex <= committedUpTo;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Stops reading a follower that sends far more votes than certificates pay for, while the cluster gets on without it. Its account alone
  * would allow seconds of that, since a returning node must be able to read a long backlog.
- * Source: docs/internals/flow-control.md, Accounts.
+ * Source: docs/internals/requests.md, Accounts.
  */
 import { faultyMax } from "../../wire/quorum.ts";
 import { ofOnePeerMin, wasteMax } from "./accounts.ts";

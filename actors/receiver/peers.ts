@@ -3,9 +3,9 @@
  *
  * Anyone who has received a node's votes can replay them to others, and so open connections in its name. A greeting
  * cannot be replayed that way (wire/greeting.ts). So connections with a greeting are counted apart from those
- * without, which are of nodes of version 0.1 or of impostors: an impostor never uses up the account of the real node.
+ * without, which may be of impostors: an impostor never uses up the account of the real node.
  */
-import { asksForHints, type Greeting, greetedBy, greetingIn, noGreeting } from "../../wire/greeting.ts";
+import { asksForHints, type Greeting, greetedBy, greetingIn } from "../../wire/greeting.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { type Account, type Accounts, accountOf, peerAccountId } from "./accounts.ts";
 import type { Admitted } from "./admission.ts";
@@ -27,7 +27,7 @@ export type Peer = {
   held: boolean;
   /** The cost of its votes and dropped messages that neither certificates nor time have paid for. */
   noise: number;
-  lastGreeting: Greeting;
+  lastGreeting: Greeting | undefined;
 };
 
 export type Peers = {
@@ -83,8 +83,8 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
   const peer = join(peers, connection, opened.signer as NodeId, greeted !== undefined);
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
   const greeting = greetingIn(opened.body);
-  const { throughLeaderFrom, readsPings } = peer.lastGreeting;
-  const hasChanged = greeting.throughLeaderFrom !== throughLeaderFrom || greeting.readsPings !== readsPings;
+  const { throughLeaderFrom, readsParts } = peer.lastGreeting ?? {};
+  const hasChanged = greeting.throughLeaderFrom !== throughLeaderFrom || greeting.readsParts !== readsParts;
   // A dialer also opens a second connection just to test the network.
   if (peer.greeted && (peer.connections.size === 1 || hasChanged)) {
     peer.lastGreeting = greeting;
@@ -93,9 +93,18 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
   return { ok: true, value: peer };
 }
 
+/** True for the connections without a greeting of a node that does greet. */
+export function isImpostor({ all }: Peers, { node, greeted }: Peer): boolean {
+  return !greeted && all.has(nameOf(node, true));
+}
+
+function nameOf(node: NodeId, greeted: boolean): string {
+  return `${node} ${greeted}`;
+}
+
 function join(peers: Peers, connection: number, node: NodeId, greeted: boolean): Peer {
   leave(peers, connection);
-  const name = `${node} ${greeted}`;
+  const name = nameOf(node, greeted);
   const peer = peers.all.get(name) ?? createPeer(peers, node, greeted);
   peers.all.set(name, peer);
   peers.byConnection.set(connection, peer);
@@ -117,7 +126,7 @@ function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
     waitingBytes: 0,
     held: false,
     noise: 0,
-    lastGreeting: noGreeting,
+    lastGreeting: undefined,
   };
 }
 
@@ -129,7 +138,7 @@ export function leave(peers: Peers, connection: number): NodeId | undefined {
   peer.connections.delete(connection);
   peers.isReachChanged = true;
   if (!peer.greeted || peer.connections.size > 0) return undefined;
-  // It may come back as an older version, which refuses frames with hints and does not greet.
+  // Its next greeting says again whether it wants hints.
   setHints(peers, peer.node, false);
   return peer.node;
 }

@@ -9,6 +9,7 @@ import type { ClientConnections } from "./client-connections.ts";
 import type { CommandLane } from "./command-lane.ts";
 import type { Members } from "./members.ts";
 import type { OpenQueries } from "./open-queries.ts";
+import type { Parts } from "./parts.ts";
 import type { PeerEntrance } from "./peer-entrance.ts";
 import type { PeerLane } from "./peer-lane.ts";
 import type { TimeGate } from "./time-gate.ts";
@@ -82,4 +83,5 @@ export type State = PeerEntrance & {
   tasks: number;
   timeGate: TimeGate;
   readonly queries: OpenQueries;
+  readonly parts: Parts;
 };

@@ -2,6 +2,8 @@
  * Packs mail between threads into one piece of memory. Cloning one object, name or array takes as long as copying
  * hundreds of bytes, and the mail for one command has dozens of them. Only the small and frequent kinds of mail are
  * packed.
+ *
+ * Gain: the write of one transfer is posted and received 2.7 times as fast. Test: test/actors/packed-mail.test.ts
  */
 import type { Outgoing } from "../../consensus/protocol.ts";
 import type { Write } from "../../wire/durable.ts";

@@ -5,7 +5,9 @@
  * Both sides may hold a posted object, so neither may change it: it is copied between threads (except shared memory),
  * but not on one thread.
  */
+
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import { countSharedIn } from "../../pools/shared-memory.ts";
 import { runSoon } from "../../transport/turn.ts";
 import { type Mail, packMails, unpackMails } from "./packed-mail.ts";
 import { postPacked } from "./packer.ts";
@@ -36,7 +38,8 @@ export function threadPort(port: MessagePort, defer: Defer = runSoon): Port {
       else postPacked(port, packed);
     },
     next: () => {
-      const parcel: Parcel | Uint8Array | undefined = inbox.parcels.shift() ?? receiveMessageOnPort(port)?.message;
+      if (inbox.parcels.length > 0) return inbox.parcels.shift();
+      const parcel: Parcel | Uint8Array | undefined = receiveMessageOnPort(port)?.message;
       return parcel && unpacked(parcel);
     },
     onParcel: (listener) => listen(port, inbox, listener),
@@ -70,7 +73,9 @@ function listen(port: MessagePort, inbox: Inbox, listener: (parcel: Parcel) => v
 }
 
 function unpacked(parcel: Parcel | Uint8Array): Parcel {
-  return parcel instanceof Uint8Array ? { mails: unpackMails(parcel) } : parcel;
+  if (parcel instanceof Uint8Array) return { mails: unpackMails(parcel) };
+  countSharedIn(parcel);
+  return parcel;
 }
 
 /** Schedules a job: `runSoon`, or `runSlow` for an actor whose mail may take long. */

@@ -9,6 +9,7 @@
 
 import { runSoon } from "../../transport/turn.ts";
 import type { ActorName, Mailbox, Post } from "../mailbox.ts";
+import { type BusyMeter, startMeter, stopMeter } from "./busy-meter.ts";
 import type { Parcel, Port } from "./port.ts";
 
 type Behaviour<Name extends ActorName> = {
@@ -25,11 +26,18 @@ type Behaviour<Name extends ActorName> = {
   readonly congested?: (congested: boolean) => void;
 };
 
+/** Called after each piece of mail, with times in milliseconds. It gets only the mail's kind, since the rest may be secret. */
+export type MailTrace = (kind: string, startedAt: number, ms: number, posts: readonly Post[]) => void;
+
+/** Shows the actor's work to people. */
+export type Observer = { readonly meter: BusyMeter; readonly trace: MailTrace | undefined };
+
 type ShellConfig<Name extends ActorName> = {
   readonly ports: ReadonlyMap<ActorName, Port>;
   readonly behaviour: Behaviour<Name>;
   /** The most pieces of mail in a mailbox from one other actor. */
   readonly mailboxMax: number;
+  readonly observer?: Observer;
 };
 
 /** Load of one edge at this actor's end. */
@@ -65,6 +73,7 @@ const roundsMax = 16;
 type State<Name extends ActorName> = {
   readonly behaviour: Behaviour<Name>;
   readonly mailboxMax: number;
+  readonly observer: Observer | undefined;
   readonly edges: Map<ActorName, Edge>;
   /** `finish` will run soon. */
   flushing: boolean;
@@ -74,11 +83,13 @@ type State<Name extends ActorName> = {
   closed: boolean;
 };
 
-export function runShell<Name extends ActorName>({ ports, behaviour, mailboxMax }: ShellConfig<Name>): Shell<Name> {
+export function runShell<Name extends ActorName>(config: ShellConfig<Name>): Shell<Name> {
+  const { ports, behaviour, mailboxMax, observer } = config;
   const edges = new Map<ActorName, Edge>();
   const state: State<Name> = {
     behaviour,
     mailboxMax,
+    observer,
     edges,
     flushing: false,
     posted: false,
@@ -122,7 +133,24 @@ function deliver<Name extends ActorName>(state: State<Name>, mail: Mailbox[Name]
 }
 
 function handle<Name extends ActorName>(state: State<Name>, mail: Mailbox[Name]): void {
-  for (const one of state.behaviour.receive(mail)) post(state, one);
+  const { behaviour, observer } = state;
+  const posts = observer === undefined ? behaviour.receive(mail) : receiveObserved(behaviour, observer, mail);
+  for (const one of posts) post(state, one);
+}
+
+function receiveObserved<Name extends ActorName>(
+  behaviour: Behaviour<Name>,
+  { meter, trace }: Observer,
+  mail: Mailbox[Name],
+): readonly Post[] {
+  const startedAt = performance.now();
+  // An actor's own I/O may deliver mail while the actor handles other mail.
+  const isOutermost = startMeter(meter, startedAt);
+  const posts = behaviour.receive(mail);
+  const endedAt = performance.now();
+  if (isOutermost) stopMeter(meter, endedAt);
+  trace?.(mail.kind, startedAt, endedAt - startedAt, posts);
+  return posts;
 }
 
 function post<Name extends ActorName>(state: State<Name>, { to, mail }: Post): void {

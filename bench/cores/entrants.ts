@@ -1,4 +1,5 @@
 /** The parts of `juno bench cores` that start nodes, as entrants that take turns. */
+
 import { layouts } from "../../config/layouts.ts";
 import type { CoresFlags } from "../cores.ts";
 import { setMask } from "../harness/cpu-mask.ts";
@@ -17,6 +18,7 @@ import type { Entrant, Room } from "../harness/take-turns.ts";
 import { busiestDuring, byThread, type ThreadTimes, threadsObstacle } from "../harness/thread-times.ts";
 import { at, type Workload, workloadOf } from "../harness/workloads.ts";
 import { labelled, type Row } from "../report/series.ts";
+import type { Traits } from "../report/traits.ts";
 import { clusterInFlight, equalWorkSettings } from "./equal-work.ts";
 import { type AddRates, ceilingMetric, maskless, threadRows, threadsName, validatorSeries } from "./figures.ts";
 import type { PoolPlan } from "./pool.ts";
@@ -60,6 +62,7 @@ type Series = Subject & { readonly plan: Plan; readonly results: Results; readon
 
 type MeasuredSlice = {
   readonly series: string;
+  readonly traits: Traits;
   readonly count: number;
   readonly result: Observed;
   readonly seen: Observation;
@@ -157,19 +160,28 @@ async function measureSlice(series: Series, cluster: SweptCluster, { count, mask
   const measured: MeasuredSlice[] = [];
   for (const [sending, flood] of Object.entries(series.floods)) {
     const name = labelled(series.name, sending);
+    const traits = { ...series.variant.traits, ...(sending !== "" && batchingOf(flood)) };
+    const measurement = {
+      name: `${name}, ${xNameOf(plan)}=${count}`,
+      traits: { ...traits, ...(mask && { cores: count }) },
+    };
     const journal = createJournal();
     const cpuBefore = process.cpuUsage();
     const { result, us } = await busiestDuring(pids, () =>
-      observe(observable, shortened(flood, rounds), `${name}, ${xNameOf(plan)}=${count}`, journal),
+      observe(observable, shortened(flood, rounds), measurement, journal),
     );
     const seen = at(journal.observations, 0);
     const { user, system } = process.cpuUsage(cpuBefore);
     // A validator's feeder may pause the flood to sign, so its time is left out.
     const clientsUs = series.use.feed === undefined ? (user + system) / result.commands : 0;
     const cpuUs = result.cpuUsPerCommand + clientsUs;
-    measured.push({ series: name, count, result, cpuUs, us: pids.length > 0 ? us : undefined, seen });
+    measured.push({ series: name, traits, count, result, cpuUs, us: pids.length > 0 ? us : undefined, seen });
   }
   return measured;
+}
+
+function batchingOf({ batched }: Flood): Traits {
+  return { batching: batched ? "client" : "leader" };
 }
 
 function shortened(flood: Flood, rounds: number): Flood {
@@ -183,12 +195,13 @@ function record(
   run: number,
   session: Session,
 ): void {
-  const { series, count, us } = at(slices, 0);
+  const { series, traits, count, us } = at(slices, 0);
   const mean = (read: (result: Observed) => number): number => meanOf(slices, ({ result }) => read(result));
-  const same = { series, xName: xNameOf(plan), x: count, run };
+  const same = { series, traits, xName: xNameOf(plan), x: count, run };
   session.journal.observations.push(mergedObservation(slices.map(({ seen }) => seen)));
   const figures = slices.map(({ result, cpuUs }) => ({
     series,
+    traits,
     unit: "commands/s",
     value: result.commandsPerSecond,
     cpuUs,
@@ -208,7 +221,9 @@ function record(
   if (us === undefined) return;
   const meanUs = byThread((thread) => meanOf(slices, (slice) => slice.us?.[thread] ?? 0));
   const commands = mean((result) => result.commands);
-  results.rows.push(...threadRows({ series: validatorSeries, run }, meanUs, commands));
+  results.rows.push(
+    ...threadRows({ series: validatorSeries, traits: { subject: "validator" }, run }, meanUs, commands),
+  );
 }
 
 /** Few keys, since each sends large batches. */
@@ -227,7 +242,12 @@ export function validatorEntrants(plan: Plan, results: Results, session: Session
   if (flags.workload === "balances") return [];
   const subjectOf = (layout: string, counts: readonly number[], set: readonly string[]): Subject => ({
     name: `${validatorSeries}, ${layout}`,
-    variant: { label: "", nodes: 1, set: equalWorkSettings([...set, `threads.layout=${layout}`]) },
+    variant: {
+      label: "",
+      traits: { subject: "validator", layout },
+      nodes: 1,
+      set: equalWorkSettings([...set, `threads.layout=${layout}`]),
+    },
     use: { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator },
     floods: { "": { batched: true, ...extents.measured } },
     counts,
@@ -253,7 +273,7 @@ function clusterSubject(plan: Plan, session: Session, set: readonly string[], in
   });
   return {
     name: `${flags.nodes} nodes`,
-    variant: { label: "", nodes: flags.nodes, set },
+    variant: { label: "", traits: { subject: "cluster" }, nodes: flags.nodes, set },
     use: { ...flags, workload },
     floods: { "client batching": batched, "leader batching": single },
     counts: plan.processors === undefined ? plan.nodeCounts : plan.counts,
@@ -275,18 +295,28 @@ export function threadsEntrants(plan: Plan, results: Results, session: Session):
   if (!layoutsOf(session).includes("spread") || threadsObstacle() !== undefined) return [];
   const { variant, use, floods } = clusterSubject(plan, session, [...session.set, "threads.layout=spread"]);
   const name = `${variant.nodes} nodes, spread`;
+  const traits: Traits = { ...variant.traits, layout: "spread" };
   const measureThreads: Entrant["measure"] = async (cluster, run) => {
     session.say(`run ${run} of ${plan.runs}: a cluster with a thread for each actor`);
     for (const [series, flood] of Object.entries(floods)) {
       const { result, us } = await busiestDuring(cluster.pids, () =>
-        observe(cluster, flood, labelled(name, series), session.journal),
+        observe(cluster, flood, { name: labelled(name, series), traits }, session.journal),
       );
-      results.rows.push(...threadRows({ series, run }, us, result.commands));
+      results.rows.push(...threadRows({ series, traits: batchingOf(flood), run }, us, result.commands));
       for (const [metric, unit, value] of refusalFigures(result))
         results.rows.push({ series, xName: "layout", x: "spread", run, metric, unit, value });
     }
   };
-  return [{ name, variant, use, floods: Object.values(floods), runsAlone: true, measure: measureThreads }];
+  return [
+    {
+      name,
+      variant: { ...variant, traits },
+      use,
+      floods: Object.values(floods),
+      runsAlone: true,
+      measure: measureThreads,
+    },
+  ];
 }
 
 /** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */

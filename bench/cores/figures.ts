@@ -1,11 +1,13 @@
 /** The rows and notes of `juno bench cores`. */
+
 import { aloneSeries, type CoresFigure, poolSeries } from "../harness/cores-part.ts";
 import { serialThreads, type ThreadTimes, threadNames } from "../harness/thread-times.ts";
 import { ofMetric, type Row, type Summary, summarize } from "../report/series.ts";
+import type { WithTraits } from "../report/traits.ts";
 
 export type AddRates = (count: number, run: number, figures: readonly CoresFigure[]) => void;
 /** The measurement whose rate a series' speed-ups are relative to. */
-type Base = (series: string) => { readonly series: string; readonly count: number };
+type Base = (figure: WithTraits & { readonly series: string }) => { readonly series: string; readonly count: number };
 
 export const validatorSeries = "one validator";
 export const threadsName = "verifying threads";
@@ -21,7 +23,7 @@ const commandCostMetric = "CPU per command";
 const signatureCostMetric = "CPU per signature";
 
 /** Each thread's time for a command, its share of all threads' time, and the rate that the busiest serial one allows. */
-export function threadRows(same: Pick<Row, "series" | "run">, us: ThreadTimes, commands: number): Row[] {
+export function threadRows(same: Pick<Row, "series" | "traits" | "run">, us: ThreadTimes, commands: number): Row[] {
   const total = threadNames.reduce((sum, name) => sum + us[name], 0);
   const ceiling = (1e6 * commands) / Math.max(...serialThreads.map((name) => us[name]));
   return [
@@ -71,7 +73,7 @@ type Excess = Summary & { readonly fewest: number; readonly ideal: number };
 /** Compares to two decimal places, as the notes print them. */
 function aboveIdeal(summary: readonly Summary[]): Excess[] {
   // More threads for its actors make a validator faster than its verifying threads alone would.
-  const speedUps = ofMetric(summary, "speed-up").filter(({ xName, series }) => !hasMasklessBase(xName, series));
+  const speedUps = ofMetric(summary, "speed-up").filter((figure) => !hasMasklessBase(figure.xName, figure));
   const fewest = Math.min(...speedUps.map(({ x }) => Number(x)));
   const rounded = (value: number): number => Number(value.toFixed(2));
   return speedUps
@@ -83,15 +85,19 @@ function costMetricOf(rateUnit: string): string {
   return rateUnit === "commands/s" ? commandCostMetric : signatureCostMetric;
 }
 
-function hasMasklessBase(xName: string, series: string): boolean {
-  return xName === threadsName && series.startsWith(validatorSeries);
+export function isOfValidator({ traits }: WithTraits): boolean {
+  return traits?.subject === "validator";
+}
+
+function hasMasklessBase(xName: string, figure: WithTraits): boolean {
+  return xName === threadsName && isOfValidator(figure);
 }
 
 export function baseOf(xName: string, fewest: number): Base {
-  return (series) =>
-    hasMasklessBase(xName, series)
+  return (figure) =>
+    hasMasklessBase(xName, figure)
       ? { series: `${validatorSeries}, ${maskless.layout}`, count: maskless.threads }
-      : { series, count: fewest };
+      : { series: figure.series, count: fewest };
 }
 
 /** Makes each speed-up the ratio of two median rates, so that it agrees with them. Its range stays that of the runs' own ratios. */
@@ -102,7 +108,7 @@ export function withSpeedUpsOfMedians(summary: readonly Summary[]): Summary[] {
   return summary.map((figure) => {
     if (figure.metric !== "speed-up") return figure;
     const counts = rates.filter(({ series }) => series === figure.series).map(({ x }) => Number(x));
-    const base = baseOf(figure.xName, Math.min(...counts))(figure.series);
+    const base = baseOf(figure.xName, Math.min(...counts))(figure);
     const rate = rateOf(figure.series, figure.x);
     const baseRate = rateOf(base.series, base.count);
     return rate === undefined || baseRate === undefined ? figure : { ...figure, median: rate / baseRate };
@@ -120,17 +126,16 @@ export function rowsOf(
     rates.get(count)?.find((figure) => figure.series === series)?.value ?? Number.NaN;
   return counts.flatMap((x) => {
     const at = { xName: "cores", x, run };
-    const measured = (rates.get(x) ?? []).flatMap(({ series, unit, value, cpuUs }): Row[] => [
-      { series, ...at, metric: "rate", unit, value },
-      {
-        series,
-        ...at,
-        metric: "speed-up",
-        unit: "times",
-        value: value / rateOf(base(series).count, base(series).series),
-      },
-      ...(cpuUs === undefined ? [] : [{ series, ...at, metric: costMetricOf(unit), unit: "µs", value: cpuUs }]),
-    ]);
+    const measured = (rates.get(x) ?? []).flatMap((figure): Row[] => {
+      const { series, traits, unit, value, cpuUs } = figure;
+      const same = { series, ...(traits && { traits }), ...at };
+      const speedUp = value / rateOf(base(figure).count, base(figure).series);
+      return [
+        { ...same, metric: "rate", unit, value },
+        { ...same, metric: "speed-up", unit: "times", value: speedUp },
+        ...(cpuUs === undefined ? [] : [{ ...same, metric: costMetricOf(unit), unit: "µs", value: cpuUs }]),
+      ];
+    });
     const value = rateOf(x, poolSeries) / rateOf(x, aloneSeries);
     if (Number.isNaN(value)) return measured;
     return [...measured, { series: poolSeries, ...at, metric: "rate / independent processes", unit: "times", value }];

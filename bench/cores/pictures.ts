@@ -1,23 +1,25 @@
 /** The pictures of `juno bench cores`: lines on logarithmic axes, or bars if there are only two counts. */
+
 import { poolSeries } from "../harness/cores-part.ts";
 import { serialThreads } from "../harness/thread-times.ts";
 import { runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "../report/charts.ts";
 import type { RunFile, Settings } from "../report/run-file.ts";
 import { ofMetric, type Summary } from "../report/series.ts";
+import type { Measurement, WithTraits } from "../report/traits.ts";
 import {
   aboveIdealNotes,
   ceilingMetric,
+  isOfValidator,
   threadMetric,
   threadsName,
-  validatorSeries,
   withSpeedUpsOfMedians,
 } from "./figures.ts";
 
 const layoutTitles: Readonly<Record<string, string>> = {
-  [`${validatorSeries}, single`]: "one thread",
-  [`${validatorSeries}, packed`]: "three threads",
-  [`${validatorSeries}, spread`]: "a thread for each actor",
+  single: "one thread",
+  packed: "three threads",
+  spread: "a thread for each actor",
 };
 /** Two points would make every series a straight line. */
 const barCountsMax = 2;
@@ -26,15 +28,16 @@ const headroom = 1.3;
 
 /** A cluster competes with its clients for the cores, so its speed-up is drawn apart from that of a node. */
 export function pictures(file: RunFile): Picture[] {
-  const isOfCluster = (name: string): boolean => name.startsWith(`${file.settings.nodes} nodes`);
-  const { cluster = [], others = [] } = Object.groupBy(file.summary, ({ series }) =>
-    isOfCluster(series) ? "cluster" : "others",
+  const isOfCluster = ({ traits }: WithTraits): boolean => traits?.subject === "cluster";
+  const { cluster = [], others = [] } = Object.groupBy(file.summary, (figure) =>
+    isOfCluster(figure) ? "cluster" : "others",
   );
   if (ofMetric(others, "speed-up").length === 0) return picturesOf(file);
   return [
     ...picturesOf({ ...file, summary: others }).map((drawn) => ({
       ...drawn,
-      shows: (name: string) => (drawn.name === "cores-threads" ? name.includes("spread") : !isOfCluster(name)),
+      shows: (shown: Measurement) =>
+        drawn.name === "cores-threads" ? shown.traits?.layout === "spread" : !isOfCluster(shown),
     })),
     ...picturesOf({ ...file, summary: cluster }).map((drawn) => ({
       ...drawn,
@@ -46,7 +49,7 @@ export function pictures(file: RunFile): Picture[] {
 
 function picturesOf(file: RunFile): Picture[] {
   const { setup, settings, summary } = file;
-  const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries));
+  const rates = ofMetric(summary, "rate").filter(isOfValidator);
   const speedUps = ofMetric(withSpeedUpsOfMedians(summary), "speed-up");
   const ceilings = ceilingsOf(summary);
   const varied = String(settings.varied ?? "cores");
@@ -86,7 +89,7 @@ function picturesOf(file: RunFile): Picture[] {
   const drawn: Picture[] = [];
   if (rates.length > 0) {
     const panel = isBars ? rateBars(rates, ceilings, speedUps) : rateLines(rates, ceilings, settings);
-    const hasSeveralLayouts = new Set(rates.map(({ series }) => layoutTitles[series])).size > 1;
+    const hasSeveralLayouts = new Set(rates.map(layoutTitleOf)).size > 1;
     const note = isBars && isOneSeries(rates) ? ceilingNote(rates, ceilings) : "";
     const subject = hasSeveralLayouts ? "each layout" : "one node";
     drawn.push(draw("cores", `How much do more ${varied} help ${subject}?`, rates, [panel], note));
@@ -105,9 +108,9 @@ function picturesOf(file: RunFile): Picture[] {
 function loadOf(shown: readonly Summary[], settings: Settings): string {
   const names = shown.map(({ series }) => series);
   return [
-    names.some((name) => name.startsWith(validatorSeries)) && `one node is flooded with ${settings.validatorLoad}`,
+    shown.some(isOfValidator) && `one node is flooded with ${settings.validatorLoad}`,
     names.includes(poolSeries) && "the pool checks signatures",
-    names.some((name) => name.endsWith("batching")) &&
+    shown.some(({ traits }) => traits?.batching !== undefined) &&
       `${settings.nodes} nodes share the cores with their load: ${workloadTitle(settings)}`,
     settings.varied === threadsName && "always on all cores",
     !names.includes(poolSeries) && runsTitle(settings),
@@ -116,19 +119,19 @@ function loadOf(shown: readonly Summary[], settings: Settings): string {
     .join("; ");
 }
 
-function labelOf(measurement: string): string {
-  const [series = "", cores] = measurement.split(", cores=");
-  if (cores === undefined) return measurement;
-  return `"${layoutTitles[series] ?? series}" on ${cores} ${cores === "1" ? "core" : "cores"}`;
+function layoutTitleOf(figure: WithTraits): string | undefined {
+  return isOfValidator(figure) ? layoutTitles[figure.traits?.layout ?? ""] : undefined;
 }
 
-/** Of each layout. Run files before version 0.7 have only that of `spread`, from its threads' times. */
+function labelOf(measurement: Measurement): string {
+  const { cores, batching } = measurement.traits ?? {};
+  if (cores === undefined) return measurement.name;
+  return `"${layoutTitleOf(measurement) ?? `${batching} batching`}" on ${cores} ${cores === 1 ? "core" : "cores"}`;
+}
+
+/** Of each layout. */
 function ceilingsOf(summary: readonly Summary[]): Summary[] {
-  const own = ofMetric(summary, ceilingMetric).filter(({ series }) => series.startsWith(validatorSeries));
-  if (own.length > 0) return own;
-  return ofMetric(summary, "ceiling")
-    .filter(({ series }) => series === validatorSeries)
-    .map((ceiling) => ({ ...ceiling, series: `${validatorSeries}, spread` }));
+  return ofMetric(summary, ceilingMetric).filter(isOfValidator);
 }
 
 function rateLines(rates: readonly Summary[], ceilings: readonly Summary[], settings: Settings): Panel {
@@ -285,7 +288,7 @@ function countText({ x, xName }: Summary): string {
 }
 
 function titled(figure: Summary): Summary {
-  return { ...figure, series: layoutTitles[figure.series] ?? figure.series };
+  return { ...figure, series: layoutTitleOf(figure) ?? figure.series };
 }
 
 function countsOf(figures: readonly Summary[]): number[] {

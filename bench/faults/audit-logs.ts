@@ -1,13 +1,14 @@
 /** The checks after a fault: the honest nodes have the same log and state, and the log has each answered command once. */
+
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stateFaults } from "../../cluster/http/readiness.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { contradictions } from "../../cluster/status/status-warnings.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { type BenchCluster, mustHave } from "../harness/bench-cluster.ts";
 import type { Logged } from "../harness/machine.ts";
-import { unlessAborted } from "../harness/unless-aborted.ts";
 import { at } from "../harness/workloads.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
 import { countText, namesText } from "./story-words.ts";

@@ -1,5 +1,5 @@
 /** The faults that `--fault` names. */
-import type { Fault } from "../harness/flags.ts";
+import type { Fault, WorkloadFlags } from "../harness/flags.ts";
 import { canSuspend } from "../harness/machine.ts";
 import type { FaultKind } from "./fault.ts";
 import { censor, equivocate, forge } from "./leader-lies.ts";
@@ -45,8 +45,13 @@ export function isPossibleHere(fault: Fault): boolean {
   return canSuspend || !faultKinds[fault].suspends;
 }
 
-/** Throws if this system cannot cause one of the faults. */
-export function requirePossible(faults: readonly Fault[]): void {
+/** Throws if one of the faults does not fit the workload, or if this system cannot cause it. */
+export function requirePossible(faults: readonly Fault[], { workload, application }: WorkloadFlags = {}): void {
+  if (workload === "balances")
+    throw new Error("queries pass neither the leader nor the log; a fault needs a workload that has commands");
+  const unfit = faults.find((fault) => faultKinds[fault].needsDemo);
+  if (application !== undefined && unfit !== undefined)
+    throw new Error(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
   const fault = faults.find((fault) => !isPossibleHere(fault));
   if (fault !== undefined)
     throw new Error(`${fault} suspends a process, which needs Linux or macOS; leave it out of --fault, or use WSL`);

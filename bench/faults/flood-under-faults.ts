@@ -1,4 +1,5 @@
 /** `juno bench flood --fault`: floods each cluster first without its fault and then with it, and compares the rates. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FloodFlags } from "../flood.ts";
 import { requireOpenFiles } from "../harness/bench-cluster.ts";
@@ -11,13 +12,14 @@ import { extentsOf, floodSeconds, measureFlood } from "../harness/measure-flood.
 import { observe } from "../harness/observe.ts";
 import { mergeRefusals, type Refusals, refusalFigures } from "../harness/refusals.ts";
 import type { Session } from "../harness/session.ts";
-import { checkUse, runsOf, sweepSettings, type VariantCluster, variantsOf } from "../harness/sweep.ts";
+import { checkUse, runsOf, sweepSettings, type VariantCluster, variantsOf, withMoreTraits } from "../harness/sweep.ts";
 import { connectionsOf, inTurns, sharedCountsOf } from "../harness/take-turns.ts";
 import { warmUp } from "../harness/warm-up.ts";
 import { settingsOf } from "../harness/workloads.ts";
 import { type Figure, leaderRegionIn } from "../regions/region-figures.ts";
 import type { Measured } from "../report/run-file.ts";
-import { labelled, summarize } from "../report/series.ts";
+import { summarize } from "../report/series.ts";
+import type { Measurement } from "../report/traits.ts";
 import { comparedRefusals, type Turn } from "../sides/turn.ts";
 import { rateBetween, steadyRate, type Total, windowMs, worstRate } from "./answer-rates.ts";
 import { faultKinds, requirePossible } from "./fault-kinds.ts";
@@ -60,7 +62,10 @@ export async function floodUnderFaults(
   for (const variant of variants) requireOpenFiles(connectionsOf({ variant, use }));
   const turns = variants.flatMap((variant) => {
     const flood = { batched, open: variant.open, batch: variant.batch, seconds };
-    return faults.map((fault) => ({ name: labelled(fault, variant.label), fault, variant, flood }));
+    return faults.map((fault) => {
+      const faulty = { ...variant, ...withMoreTraits(variant, { fault }) };
+      return { name: faulty.label, fault, variant: faulty, flood };
+    });
   });
   const [inFlight, ...otherLoads] = new Set(turns.map(({ flood }) => commandsInFlight(workload, flood)));
   const settings = {
@@ -86,16 +91,17 @@ export async function floodUnderFaults(
   const counts = sharedCountsOf(turns);
   await inTurns(turns, runs, session, async (turn, run) => {
     const { name, fault, variant, flood } = turn;
-    await using faulty = await startFaultyCluster(faultKinds[fault], { ...variant, label: name }, use, session);
+    const { traits } = variant;
+    await using faulty = await startFaultyCluster(faultKinds[fault], variant, use, session);
     const sharedCounts = counts.get(turn);
-    await warmUp(faulty.cluster, { name, floods: [flood], extent: extents.warmUp, sharedCounts }, session);
+    await warmUp(faulty.cluster, { name, traits, floods: [flood], extent: extents.warmUp, sharedCounts }, session);
     const calmFlood = { ...flood, seconds: calmSeconds };
-    const { calm, regional } = await floodWithoutFault(faulty, calmFlood, name, session);
+    const { calm, regional } = await floodWithoutFault(faulty, calmFlood, { name, traits }, session);
     const measured = await floodWithFault(faulty, flood);
     const { totals, fromMs, toMs, ended } = measured;
     recordRefusals(session.journal, measured);
     for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
-      rows.push({ series: name, xName: "", x: "", run, metric, unit, value });
+      rows.push({ series: name, traits, xName: "", x: "", run, metric, unit, value });
     for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
       const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);
       samples.push({
@@ -126,16 +132,11 @@ export async function floodUnderFaults(
 
 function checkFlags(flags: FloodFlags, faults: readonly Fault[], seconds: number): void {
   for (const nodes of flags.nodes ?? []) requireTolerance(nodes);
-  requirePossible(faults);
+  requirePossible(faults, flags);
   if (flags.down?.some((count) => count > 0))
     throw new Error("a fault needs all nodes running; leave out --down or --fault");
   if (flags.commands !== undefined) throw new Error("a fault lasts for a time; use --seconds instead of --commands");
   if (seconds * 1000 < windowMs) throw new Error("--fault reports the worst five seconds; use --seconds 5 or more");
-  if (flags.workload === "balances")
-    throw new Error("queries pass neither the leader nor the log; use --fault with a workload that has commands");
-  const unfit = faults.find((fault) => faultKinds[fault].needsDemo);
-  if (flags.application !== undefined && unfit !== undefined)
-    throw new Error(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
 }
 
 /** Records the generators' running totals until it is disposed. It asks no node, since a faulty one may not answer. */
@@ -154,12 +155,12 @@ function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposab
 async function floodWithoutFault(
   { cluster }: FaultyCluster,
   flood: TimedFlood,
-  name: string,
+  measurement: Measurement,
   { journal }: Session,
 ): Promise<{ readonly calm: number; readonly regional: readonly Figure[] }> {
   const totals: Total[] = [];
   using _counting = countAnswers(cluster, totals);
-  const { commandsPerSecond, regional } = await observe(cluster, flood, name, journal);
+  const { commandsPerSecond, regional } = await observe(cluster, flood, measurement, journal);
   return { calm: steadyRate(totals, 1000 * leadInSeconds) ?? commandsPerSecond, regional };
 }
 

@@ -1,6 +1,7 @@
 /** The faults of members that flood the nodes: starts the noise, and proves by the nodes' counters that it arrived. */
+
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { unlessAborted } from "../harness/unless-aborted.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { at } from "../harness/workloads.ts";
 import { noiseBatchCount, prepareLargeResult } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene, type Stage } from "./fault.ts";

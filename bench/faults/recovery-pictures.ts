@@ -1,9 +1,10 @@
 /** The pictures of `juno bench recovery`. */
-import { type Fault, faultNames } from "../harness/flags.ts";
+import type { Fault } from "../harness/flags.ts";
+import { workloadTitle } from "../harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "../report/charts.ts";
 import type { RunFile } from "../report/run-file.ts";
 import { labelled, ofMetric, type Row, type Spread, type Summary, spreadOf } from "../report/series.ts";
-import { type Moment, momentMetrics, victimMetric } from "./fault.ts";
+import { type Moment, momentMetrics } from "./fault.ts";
 import { faultKinds, isAudited } from "./fault-kinds.ts";
 import { timeText } from "./story-words.ts";
 
@@ -32,17 +33,15 @@ export function pictures(file: RunFile): Picture[] {
     : { min, max };
   const mark = [span.min, span.max].map((y) => ({ series: "fault", x: 0, y }));
   const waits = ofMetric(summary, waitMetric);
-  const faultOf = (series: string): Fault => faultNames.find((name) => name === series) ?? "kill";
+  const faultOf = ({ traits }: Pick<Row, "traits">): Fault => traits?.fault ?? "kill";
   const runs = Number(settings.runs);
-  const panels = waits.map(({ series, median }): Panel => {
-    const rows = latencies.filter((row) => row.series.startsWith(series));
+  const panels = waits.map((wait): Panel => {
+    const { series, median } = wait;
+    const rows = latencies.filter((row) => faultOf(row) === faultOf(wait));
     const own = summary.filter((figure) => figure.series === series);
-    // In run files of version 0.8, the longest wait leaves out the censored client.
-    const longestMs = Math.max(median, ofMetric(own, victimMetric)[0]?.median ?? 0);
-    const lineOf = (row: Row): string =>
-      labelled(`run ${row.run}`, row.series.endsWith(victimSeries) ? victimSeries : "");
+    const lineOf = (row: Row): string => labelled(`run ${row.run}`, row.traits?.isVictim ? victimSeries : "");
     return {
-      title: `${faultKinds[faultOf(series)].title}: longest wait ${Math.round(longestMs).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
+      title: `${faultKinds[faultOf(wait)].title}: longest wait ${Math.round(median).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
       width: 760,
       height: 150,
       x: { title: "when the command was due, in seconds from the fault (dashed)" },
@@ -58,8 +57,8 @@ export function pictures(file: RunFile): Picture[] {
       ],
     };
   });
-  const load = `${settings.rate} of the demo's transfers a second on ${settings.nodes} nodes${settings.regions ? " in emulated regions" : ""}; the slowest command of every ${settings.binMs} ms`;
-  const faults = waits.map(({ series }) => faultOf(series));
+  const load = `${workloadTitle(settings)}, ${settings.rate} a second on ${settings.nodes} nodes${settings.regions ? " in emulated regions" : ""}; the slowest command of every ${settings.binMs} ms`;
+  const faults = waits.map(faultOf);
   const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
   const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";
   return [picture("recovery", setup, { question, load, limit }, panels, 1)];

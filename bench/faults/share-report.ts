@@ -61,7 +61,7 @@ export function sharePicture({ benchmark, setup, settings, summary }: RunFile): 
   const highest = Math.max(1, ...ofMetric(summary, shareMetrics.whole).map(({ max }) => max));
   const axis = { title: "honest clients' rate, as a share of that without the fault (dashed)", max: highest + 0.1 };
   const panels = Object.entries(titles).map(([metric, title]): Panel => {
-    const panel = barPanel(title, ofMetric(summary, metric), ({ series }) => describedSeries(series, summary));
+    const panel = barPanel(title, ofMetric(summary, metric), (figure) => describedSeries(figure, summary));
     return {
       ...panel,
       width: 480,
@@ -75,10 +75,9 @@ export function sharePicture({ benchmark, setup, settings, summary }: RunFile): 
 }
 
 /** A bar leaves out the censored client, which gets no answer at all. So its name gives that client's wait. */
-function describedSeries(series: string, summary: readonly Summary[]): string {
+function describedSeries({ series, traits }: Summary, summary: readonly Summary[]): string {
   const victim = figureOf(summary, victimMetric, series);
   if (victim !== undefined)
     return `One ignored client waits ${timeText(victim.median)}; the bar shows the others (${series})`;
-  const [, kind] = Object.entries(faultKinds).find(([fault]) => series.split(", ").includes(fault)) ?? [];
-  return kind === undefined ? series : `${kind.title} (${series})`;
+  return traits?.fault === undefined ? series : `${faultKinds[traits.fault].title} (${series})`;
 }

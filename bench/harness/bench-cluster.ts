@@ -1,19 +1,17 @@
 /** Starts clusters to measure: real node processes on this machine or on others, with a temporary folder that is removed with them. */
 
-import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { promisify } from "node:util";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
 import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { flawOfSharedFiles } from "../../cluster/ops/launch/capacity.ts";
 import { groupName, processGroups, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readClientConfig } from "../../config/client-config.ts";
-import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readKeyFile } from "../../config/files/key-file.ts";
 import type { Layout } from "../../config/layouts.ts";
@@ -24,12 +22,13 @@ import { isThroughLeader } from "../../consensus/votes.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
 import { labelled } from "../report/series.ts";
-import { removeDefaults } from "../sides/other-checkout.ts";
-import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
+import type { WithTraits } from "../report/traits.ts";
+import { removeDefaults, rulesKnownTo } from "../sides/other-checkout.ts";
+import { moduleFile } from "./installation.ts";
 import type { ClusterRecord, Journal } from "./journal.ts";
-import { environmentWithoutSettings, type Logged, type Machine, machineAt, type NodeReading } from "./machine.ts";
+import { type Logged, type Machine, machineAt, type NodeReading } from "./machine.ts";
 import type { Target } from "./measure-flood.ts";
-import { hasMoney, ownerOf } from "./money-accounts.ts";
+import { ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
 import { untilStored } from "./until-stored.ts";
 import { endedTerms } from "./watch-nodes.ts";
@@ -37,7 +36,7 @@ import { at, type DriverOptions, type Sender, startDriver, type Workload } from 
 
 export type Host = { readonly address: string; readonly enter: readonly string[]; readonly machine?: Machine };
 
-export type BenchClusterOptions = {
+export type BenchClusterOptions = WithTraits & {
   /** Gets the cluster's layout, its changes of the leader, and its nodes' logs, under `name`. */
   readonly journal?: Journal | undefined;
   readonly name?: string;
@@ -60,8 +59,6 @@ export type BenchClusterOptions = {
   /** The user's settings of each node, as KEY=VALUE. */
   readonly set: readonly string[];
   readonly application?: string | undefined;
-  /** The newest unless given. */
-  readonly rules?: number | undefined;
   /** Replaces each client's limit of commands in flight. */
   readonly openMax?: number | undefined;
   /** Of the clients; as the library chooses unless given. */
@@ -72,9 +69,9 @@ export type BenchClusterOptions = {
   readonly basePort?: number | undefined;
   /** Settings that the measurement depends on. */
   readonly settings?: readonly string[];
-  /** Runs the nodes and clients of this checkout, with rules that have std/money if it knows them. */
-  readonly checkout?: string;
-  /** Runs only the nodes of this checkout, with their own defaults. */
+  /** The senders are clients of this checkout. */
+  readonly clientCheckout?: string;
+  /** Runs the nodes of this checkout, with their own defaults. */
   readonly nodesCheckout?: string | undefined;
   /** For each node its address, and the command that enters its network or the machine that runs it. */
   readonly hosts?: readonly Host[];
@@ -128,10 +125,6 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   if (options.nodesCheckout !== undefined) removeDefaults(layout);
   const cluster = cleaning.use(runCluster(layout, options));
   await cluster.leader();
-  // Clusters of version 0.2 begin with rules 1, and do not report their rules.
-  const needsRules = options.checkout !== undefined && hasMoney(options.checkout);
-  if (needsRules && (await cluster.statuses()).some(({ rules = 1 }) => rules === 1))
-    await runJuno(options, ["rules", "2", "--dir", dir]);
   let first = await cluster.statuses();
   // A quorum can elect its leader before the last node has chosen its layout.
   while (first.some(({ starting }) => starting !== undefined)) {
@@ -140,6 +133,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   }
   const record: ClusterRecord = {
     name: options.name ?? "",
+    traits: options.traits,
     layouts: [...new Set(first.map((status) => status.layout ?? "unknown"))].sort(),
     timeoutScale: mustHave(readClientConfig(at(layout.clients, 0).config, {}, {})).client.timeoutScale ?? 1,
     ...roundsOf(first, options.nodes),
@@ -221,7 +215,6 @@ export async function startLoadedCluster(
   await using cleaning = new AsyncDisposableStack();
   const cluster = cleaning.use(
     await startBenchCluster({
-      rules: workload.rules,
       ...options,
       application: workload.application,
       clients: workload.keys,
@@ -238,35 +231,29 @@ export async function startLoadedCluster(
 }
 
 async function initFiles(dir: string, options: BenchClusterOptions): Promise<Checked<ClusterLayout>> {
-  const { nodes, clients = 1, engine, threads, gateway = false, hosts, rules, basePort, checkout = ownRoot } = options;
+  const { nodes, clients = 1, engine, threads, gateway = false, hosts, basePort } = options;
   const application = options.application === undefined ? {} : { application: options.application };
-  if (checkout === ownRoot) {
-    const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
-    const usual = sharingOf({ nodes, ...where })?.timeoutScale ?? 1;
-    const needed = Math.max(usual, options.processes === undefined ? 1 : timeoutScaleIn(nodes, options.processes));
-    const timeoutScale = chooseScale(options, needed) ?? (needed > usual ? needed : undefined);
-    const sharing = sharingOf({ nodes, timeoutScale, ...where });
-    if (sharing !== undefined)
-      process.stderr.write(`${sharingText({ ...sharing, layout: options.layout ?? sharing.layout })}\n`);
-    return initCluster({
-      timeoutScale,
-      dir,
-      nodes,
-      clients: clients + (options.spareClients ?? 0),
-      engine,
-      gateway,
-      ...where,
-      ...application,
-      ...(rules && { rules }),
-      ...(basePort && { basePort }),
-      ...(threads !== undefined && { threads }),
-    });
-  }
-  // A checkout that refuses no misleading spellings needs no older rules, and may not know them.
-  const older = rules !== undefined && existsSync(join(checkout, "hopper/check/misleading.ts")) ? { rules } : {};
-  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0, ...application, ...older });
-  await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
-  return findCluster(dir);
+  const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
+  const usual = sharingOf({ nodes, ...where })?.timeoutScale ?? 1;
+  const needed = Math.max(usual, options.processes === undefined ? 1 : timeoutScaleIn(nodes, options.processes));
+  const timeoutScale = chooseScale(options, needed) ?? (needed > usual ? needed : undefined);
+  const sharing = sharingOf({ nodes, timeoutScale, ...where });
+  if (sharing !== undefined)
+    process.stderr.write(`${sharingText({ ...sharing, layout: options.layout ?? sharing.layout })}\n`);
+  return initCluster({
+    tls: false,
+    timeoutScale,
+    dir,
+    nodes,
+    clients: clients + (options.spareClients ?? 0),
+    engine,
+    gateway,
+    ...where,
+    ...application,
+    ...(options.nodesCheckout !== undefined && { rules: await rulesKnownTo(options.nodesCheckout) }),
+    ...(basePort && { basePort }),
+    ...(threads !== undefined && { threads }),
+  });
 }
 
 /** The `timeoutScale` of nodes and clients; undefined leaves the choice to `juno init`, which takes `usual`. */
@@ -278,11 +265,6 @@ function chooseScale({ set, networkScale = 1 }: BenchClusterOptions, usual: numb
     `For these round trips, nodes and clients run with timeoutScale ${networkScale}. To change it: --set consensus.timeoutScale=N\n`,
   );
   return networkScale;
-}
-
-async function runJuno({ checkout, signal }: BenchClusterOptions, args: readonly string[]): Promise<void> {
-  const env = environmentWithoutSettings();
-  await promisify(execFile)(process.execPath, [junoEntry(checkout), ...args], { signal, env });
 }
 
 export function mustHave<Value>(outcome: Checked<Value>): Value {
@@ -328,7 +310,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
   const namesOf = (id: number): string[] => groupOf(id).map((member) => at(nodes, member).name);
   /** The ends of the nodes that are meant to run. */
   const running = new Map<number, Promise<void>>();
-  const start = (id: number, checkout = options.nodesCheckout ?? options.checkout): void => {
+  const start = (id: number, checkout = options.nodesCheckout): void => {
     const { machine, enter } = at(nodes, id);
     const onEnd = (error: unknown): void => {
       if (running.get(id) === ended) broken.abort(error);
@@ -443,9 +425,13 @@ function leaderOf(statuses: readonly NodeStatus[]): number | undefined {
 export async function connectSenders(
   layout: ClusterLayout,
   count: number,
-  { checkout, openMax, signingThreads }: Pick<BenchClusterOptions, "checkout" | "openMax" | "signingThreads">,
+  {
+    clientCheckout,
+    openMax,
+    signingThreads,
+  }: Pick<BenchClusterOptions, "clientCheckout" | "openMax" | "signingThreads">,
 ): Promise<Sender[]> {
-  const file = pathToFileURL(moduleFile("client/client", checkout));
+  const file = pathToFileURL(moduleFile("client/client", clientCheckout));
   const { connect, scaledLimits }: typeof import("../../client/client.ts") = await import(file.href);
   const { genesis } = mustHave(readGenesisFile(layout.genesis));
   const signing = signingThreads === undefined ? {} : { signingThreads };

@@ -4,6 +4,7 @@ import { Agent, request } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { readTokenFile } from "../../cluster/http/guards.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { mustHave } from "./bench-cluster.ts";
@@ -34,7 +35,8 @@ const askAgainMs = 20;
 
 /** Does not wait for the gateway. `checkout` is the version that runs, by default this one. */
 export function startBenchGateway(layout: ClusterLayout, checkout?: string): BenchGateway {
-  const { listen, data } = mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway;
+  const { listen, data, tokenFile } = mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway;
+  const token = tokenFile && { authorization: `Bearer ${mustHave(readTokenFile(tokenFile))}` };
   const command = [process.execPath, junoEntry(checkout), "gateway", "--config", layout.gateway];
   const child = spawnLogged(command, join(layout.dir, "gateway.log"));
   const { pid = 0 } = child;
@@ -46,7 +48,11 @@ export function startBenchGateway(layout: ClusterLayout, checkout?: string): Ben
         Object(answer).ok === true
           ? resolve(Object(answer))
           : reject(new Error(`the gateway answered ${JSON.stringify(answer)}`));
-      const headers = { "content-type": "application/json", ...(isKeyed && { "idempotency-key": randomUUID() }) };
+      const headers = {
+        "content-type": "application/json",
+        ...token,
+        ...(isKeyed && { "idempotency-key": randomUUID() }),
+      };
       request(listen + path, { agent, method: "POST", headers })
         .once("response", (response) => void json(response).then(settle, reject))
         .on("error", reject)
@@ -66,7 +72,8 @@ export function startBenchGateway(layout: ClusterLayout, checkout?: string): Ben
       }
     },
     untilWhole: async (signal) => {
-      const metrics = async (): Promise<string> => (await fetch(`${listen}/metrics`, { signal })).text();
+      const metrics = async (): Promise<string> =>
+        (await fetch(`${listen}/metrics`, { signal, headers: { ...token } })).text();
       while (/^juno_gateway_missing_entries [1-9]/m.test(await metrics()))
         await sleep(5 * askAgainMs, undefined, { signal });
     },

@@ -1,8 +1,8 @@
-/** Starts a thread that exposes functions through Comlink. */
-import { MessageChannel, Worker } from "node:worker_threads";
-import { type Remote, wrap } from "comlink";
-import { endpointOf } from "../../pools/endpoint.ts";
-import { unlessAborted } from "./unless-aborted.ts";
+/** A called thread that lasts as long as a part of a benchmark. */
+
+import type { Remote } from "comlink";
+import { startCalledThread as startThread } from "../../pools/called-thread.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 
 /** Rejects if the thread has ended. */
 export type CallThread<Calls> = <Result>(work: (calls: Remote<Calls>) => Promise<Result>) => Promise<Result>;
@@ -14,12 +14,10 @@ export function startCalledThread<Calls>(
   given: object,
   cleaning: AsyncDisposableStack,
 ): CallThread<Calls> {
-  const { port1, port2: port } = new MessageChannel();
-  const thread = new Worker(file, { name, workerData: { ...given, port }, transferList: [port] });
-  cleaning.defer(async () => void (await thread.terminate()));
+  // A node's limits on memory do not apply to the load.
+  const { remote, failed, end } = startThread<Calls>(file, name, given, {});
   const ended = new AbortController();
-  thread.on("error", (error) => ended.abort(new Error(`${name}: ${Object(error).message ?? error}`)));
-  thread.on("exit", (code) => ended.abort(new Error(`${name} ended by itself (${code})`)));
-  const calls = wrap<Calls>(endpointOf(port1));
-  return (work) => unlessAborted(work(calls), ended.signal);
+  failed.onabort = () => ended.abort(new Error(`${name}: ${Object(failed.reason).message ?? failed.reason}`));
+  cleaning.defer(() => end().then(() => ended.abort(new Error(`${name} has ended`))));
+  return (work) => unlessAborted(work(remote), ended.signal);
 }

@@ -8,6 +8,7 @@ import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { commandBatch } from "../parts/signed-commands.ts";
+import type { WithTraits } from "../report/traits.ts";
 import { answerJob } from "./measuring-process.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
@@ -22,7 +23,7 @@ export type CoresJob =
   /** `from` is when to measure, in milliseconds since 1970, so that independent processes work at the same time. */
   | { readonly part: "alone"; readonly engine: EngineName; readonly from: number; readonly seconds: number };
 
-export type CoresFigure = {
+export type CoresFigure = WithTraits & {
   readonly series: string;
   readonly unit: string;
   readonly value: number;

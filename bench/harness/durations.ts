@@ -9,7 +9,6 @@ type Size = { readonly nodes: number; readonly processes?: number; readonly work
 
 /** Minutes with the default flags, of the verbs that compute no estimate. */
 export const usualMinutes: Readonly<Record<string, number>> = {
-  against: 25,
   books: 20,
   check: 20,
   gas: 1,

@@ -98,9 +98,6 @@ export const workloadFlags: {
 export const viaNames = ["library", "gateway", "keyed"] as const;
 export type Via = (typeof viaNames)[number];
 
-/** In the names of the loads of `juno bench peers` that have a fixed rate. */
-export const steadyMark = "steady";
-
 /** The faults of `juno bench recovery` and `flood` (faults/fault-kinds.ts). */
 export const faultNames = [
   "kill",
@@ -160,14 +157,14 @@ export const partNames = [
   "hopper",
   "micro",
   "hosts",
+  "host-sizes",
   "history",
   "gas",
-  "scaling",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The pages describe only this version. `throughput` covers `scaling`, and `spread` covers `cores`; `check` and `gas` are for developers. */
+/** The pages describe only this version. `spread` covers `cores`; `check` and `gas` are for developers. */
 export const publishedParts: readonly PartName[] = partNames.filter(
-  (name) => !["scaling", "cores", "against", "check", "gas"].includes(name),
+  (name) => !["cores", "against", "check", "gas"].includes(name),
 );
 
 /** A list of some of these names, such as `a,c`. */
@@ -237,7 +234,8 @@ export const nodeFlags: typeof commonFlags & { readonly set: Parsed<string> & Op
     set: {
       kind: "parsed",
       parse: textOf,
-      brief: "A setting of all nodes; flood, throughput and latency compare a list of values",
+      brief:
+        "A setting of all nodes, in verifier, consensus, threads, limits or log; flood, throughput and latency compare a list",
       placeholder: "key=value",
       optional: true,
       variadic: true,
@@ -274,6 +272,7 @@ export type SweepFlags = {
   readonly processes?: Processes;
   readonly generators?: number;
   readonly against?: string;
+  readonly otherClient?: boolean;
   readonly hosts?: string;
   readonly regions?: string;
   readonly audit?: boolean;
@@ -285,6 +284,7 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
   readonly generators: Parsed<number> & Optional;
   readonly regions: Parsed<string> & Optional;
   readonly against: Parsed<string> & Optional;
+  readonly otherClient: Omit<Toggle, "default"> & Optional;
   readonly hosts: Parsed<string> & Optional;
   readonly audit: Omit<Toggle, "default"> & Optional;
 } = {
@@ -312,6 +312,12 @@ export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay",
     brief: "Take turns with the nodes of this installed checkout, 10 runs unless given, and say which is faster",
     placeholder: "checkout",
     optional: true,
+  },
+  otherClient: {
+    kind: "boolean",
+    brief: "With --against: the other checkout's nodes get their commands from its own client",
+    optional: true,
+    withNegated: false,
   },
   hosts: {
     kind: "parsed",

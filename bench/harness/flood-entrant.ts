@@ -1,4 +1,4 @@
-/** The floods of a variant's turn. `flood`, `throughput`, `scaling`, `first` and `hosts` differ only in what they send and record. */
+/** The floods of a variant's turn. `flood`, `throughput`, `first` and `hosts` differ only in what they send and record. */
 
 import type { Figure } from "../regions/region-figures.ts";
 import type { Settings } from "../report/run-file.ts";
@@ -27,11 +27,12 @@ export function floodEntrant({ floods, runs, record, watch, ...entrant }: FloodP
     const all = Object.entries(floods);
     for (const [sending, flood] of run === 1 ? all : session.random.shuffled(all)) {
       const name = labelled(entrant.name, sending);
+      const traits = { ...entrant.variant.traits, batching: flood.batched ? "client" : "leader" } as const;
       if ((flood.seconds ?? 0) >= 60) session.say(`flooding for ${flood.seconds} s`);
       let watching: Awaited<ReturnType<typeof watchNodes>> | undefined;
       const send = async (): Promise<Observed> => {
         watching = watch && (await watchNodes(cluster, watch.everyMs));
-        return observe(cluster, flood, name, session.journal).finally(watching?.stop);
+        return observe(cluster, flood, { name, traits }, session.journal).finally(watching?.stop);
       };
       try {
         const { result: figures, waits } = await withQuietClient(cluster.sendQuiet, send, cluster.signal);

@@ -20,5 +20,5 @@ export function lengthFigures({ commands, commandsPerSecond }: LoadFigures): Fig
 export function longFloodText({ settings: { seconds }, summary }: RunFile): string | undefined {
   const longest = Math.max(...summary.filter(({ metric }) => metric === lengthMetric).map(({ max }) => max));
   if (typeof seconds !== "number" || longest < longFactor * seconds) return undefined;
-  return `With the wait for its last answers, the longest flood took ${longest.toFixed(1)} s.`;
+  return `With late answers, the longest flood took ${longest.toFixed(1)} s.`;
 }

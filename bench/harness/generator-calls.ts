@@ -1,8 +1,10 @@
 /** Load generators that have their own clients: on threads of this process, or on the machines of `--hosts`. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { scaledLimits } from "../../client/client.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { type BenchCluster, connectSenders, mustHave } from "./bench-cluster.ts";
 import type { CallThread } from "./called-thread.ts";
 import {
@@ -18,7 +20,6 @@ import { silenceMs } from "./keep-open.ts";
 import { ownerOf } from "./money-accounts.ts";
 import { createRandom } from "./random.ts";
 import type { Session } from "./session.ts";
-import { unlessAborted } from "./unless-aborted.ts";
 import { at, driverOf, type Prepared, prepareLedger, type Sender, type Workload } from "./workloads.ts";
 
 type Preparing = { readonly unit: string; readonly total: number; readonly done: number };

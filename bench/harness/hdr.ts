@@ -1,6 +1,6 @@
 /** High dynamic range histograms of latencies: three significant digits from a microsecond to ten minutes. */
 
-/** Counts by microseconds. Plain data, since Node 24 cannot send its own histograms to another machine. */
+/** Counts by microseconds. Plain data, so that it travels in the JSON of other machines. */
 export type LatencyHistogram = Record<number, number>;
 
 const highestUs = 600_000_000;

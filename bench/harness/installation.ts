@@ -20,10 +20,9 @@ export function moduleFile(name: string, root: string = ownRoot): string {
   return join(root, `${name}${root === ownRoot ? extension : ".ts"}`);
 }
 
-/** The `juno` command, which version 0.1 has in `client/`. */
+/** The `juno` command. */
 export function junoEntry(root: string = ownRoot): string {
-  const entry = moduleFile("cli/juno", root);
-  return existsSync(entry) ? entry : moduleFile("client/juno", root);
+  return moduleFile("cli/juno", root);
 }
 
 /** Whether a package can be imported that a checkout has, but Juno's package does not depend on. */

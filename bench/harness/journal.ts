@@ -1,9 +1,10 @@
 /** The circumstances of a run, collected while it measures. Plain data, so that a measuring process can return it. */
+import type { WithTraits } from "../report/traits.ts";
 import type { Turn } from "../sides/turn.ts";
 import type { Refusals } from "./refusals.ts";
 
 /** A cluster that the run has started. The counts cover its whole life, from its first leader on. */
-export type ClusterRecord = {
+export type ClusterRecord = WithTraits & {
   readonly name: string;
   /** The layouts of threads that its nodes have. */
   readonly layouts: readonly string[];
@@ -37,7 +38,7 @@ export type Usage = {
 };
 
 /** One run of one measurement. */
-export type Observation = {
+export type Observation = WithTraits & {
   readonly name: string;
   readonly usage: Usage;
   readonly threadName: string;
@@ -57,7 +58,7 @@ export type Observation = {
   readonly cpuUsPerCommand: number;
 };
 
-export type WarmUpRecord = {
+export type WarmUpRecord = WithTraits & {
   readonly name: string;
   readonly commands: number;
   readonly seconds: number;

@@ -16,7 +16,7 @@ const threadsMax = 8;
  * processors. Throws if there are too few keys for those that the user has asked for.
  */
 export function sharedWorkloadOf(
-  flags: WorkloadFlags & Pick<SweepFlags, "payload" | "generators"> & { readonly quick: boolean },
+  flags: WorkloadFlags & Pick<SweepFlags, "payload" | "generators" | "otherClient"> & { readonly quick: boolean },
   { hosts, regions }: Pick<Session, "hosts" | "regions">,
   processors: number = usableProcessors(),
 ): Workload {
@@ -33,7 +33,7 @@ export function sharedWorkloadOf(
   const asked = hosts?.generators ?? flags.generators;
   // The user's module may count in a variable, of which each thread would have its own.
   const isUsersOwn = workload.file !== undefined && workload.file !== payloadFile;
-  const wanted = asked ?? (isUsersOwn ? 1 : Math.min(threadsMax, Math.floor(processors / 2)));
+  const wanted = asked ?? (isUsersOwn || flags.otherClient ? 1 : Math.min(threadsMax, Math.floor(processors / 2)));
   if (wanted <= 1) return workload;
   if (workload.name === "demo" && flags.keys === undefined)
     return { ...workload, keys: wanted, generators: wanted, isOneClient: true };

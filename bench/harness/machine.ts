@@ -88,7 +88,7 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
     reading: async (name) => readingOf(await (threadsObstacle() ? freshStatus(name) : status(name))),
     log: async (name) => readFileSync(join(dir, `${name}.log`), "utf8"),
     audit: (name, after) => countAudited(dir, name, after, signal),
-    // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
+    // Asking would disturb the node.
     cpuMs: async (name) =>
       threadsObstacle() === undefined ? processUs(children.get(name)?.pid ?? 0) / 1000 : (await status(name)).cpuMs,
     stop: async (name, by) => {

@@ -48,8 +48,9 @@ export function outsideFloods({
 
 /** Rows whose series is the workload, and whose x is the kind of sending. */
 export function outsideRows(tally: Tally, { name }: Workload, x: string, run: number): Row[] {
+  const traits = x === ("one at a time" satisfies (typeof kinds)[number]) ? ({ isAlone: true } as const) : undefined;
   const { commandsPerSecond, p50Ms, p99Ms, busy } = tally;
-  const same = { series: name, xName: "sending", x, run };
+  const same = { series: name, ...(traits && { traits }), xName: "sending", x, run };
   return [
     { ...same, metric: "rate", unit: "commands/s", value: commandsPerSecond },
     { ...same, metric: "latency p50", unit: "ms", value: p50Ms },

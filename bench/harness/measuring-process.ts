@@ -10,8 +10,7 @@ import { askToStop, launchedMark, listenToStopSignals } from "../../cluster/ops/
 const ctrlCMs = 1000;
 
 type Reply<Figures> =
-  | { readonly ok: true; readonly figures: Figures }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly figures: Figures } | { readonly ok: false; readonly reason: string };
 
 /** Starts `program` with `args` and the job; rejects with the measurement's error, or if the signal aborts. */
 export async function askProcess<Job, Figures>(

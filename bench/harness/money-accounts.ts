@@ -1,6 +1,6 @@
 /** The accounts of std/money in a benchmark: the commands that open them, and random transfers and questions. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ContractCall, encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
@@ -42,14 +42,9 @@ export function ownerOf(publicKey: Uint8Array): string {
   return Buffer.from(sha256(publicKey)).toString("hex");
 }
 
-/** False for a checkout of version 0.1. */
-export function hasMoney(root: string): boolean {
-  return existsSync(join(root, "hopper", `${moneyPath}.hop`));
-}
-
-/** Publishes std/money as `root` has it, or the module that opens accounts. */
-export function publication(path: typeof moneyPath | typeof openerPath, root: string = ownRoot): Uint8Array {
-  const file = path === moneyPath ? join(root, "hopper", `${path}.hop`) : openerFile;
+/** Publishes std/money, or the module that opens accounts. */
+export function publication(path: typeof moneyPath | typeof openerPath): Uint8Array {
+  const file = path === moneyPath ? join(ownRoot, "hopper", `${path}.hop`) : openerFile;
   return encodeContractCommand({ kind: "publish", path, source: readFileSync(file, "utf8") });
 }
 

@@ -3,9 +3,11 @@
 import { availableProcessors } from "../../config/available-processors.ts";
 import { heldCounterOf, type WorkBound, workBounds } from "../../consensus/pacing/batching.ts";
 import { type Counted, countedBetween } from "../latency/stages.ts";
+import { linkBytes } from "../links/network-namespace.ts";
 import { type Figure, regionFigures } from "../regions/region-figures.ts";
 import type { Regions } from "../regions/regions.ts";
 import type { OtherProgramsByHost } from "../remote/host-usage.ts";
+import type { Measurement } from "../report/traits.ts";
 import { leaderFigures } from "../sides/leader-figures.ts";
 import type { BenchCluster } from "./bench-cluster.ts";
 import type { Offer } from "./generator.ts";
@@ -37,6 +39,10 @@ export type Observed = FloodFigures & {
   readonly ceiling: number;
   /** Bytes that the leader has sent to the other nodes, for each command. */
   readonly leaderBytes: number;
+  /** With limited links: all that the busiest node has sent for each command, with answers and the headers of packets. */
+  readonly linkBytes: number;
+  /** The bytes of one command in a whole AE. */
+  readonly entryBytes: number;
   readonly ofLeader: readonly Figure[];
   /** Of each node. */
   readonly durations: readonly Counted[];
@@ -44,9 +50,15 @@ export type Observed = FloodFigures & {
   readonly regional: readonly Figure[];
 };
 
-/** Like `measureFlood`, and adds an observation of this name to the journal. */
-export async function observe(cluster: Observable, offer: Offer, name: string, journal: Journal): Promise<Observed> {
+/** Like `measureFlood`, and adds an observation of this measurement to the journal. */
+export async function observe(
+  cluster: Observable,
+  offer: Offer,
+  measurement: Measurement,
+  journal: Journal,
+): Promise<Observed> {
   const before = await cluster.readings();
+  const linksBefore = cluster.mbit ? before.map(({ status }) => linkBytes(status.pid)) : [];
   const hostsSince = await cluster.watchHosts?.();
   const startedAt = performance.now();
   const helpersBeforeMs = helperThreadsMs();
@@ -65,6 +77,7 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
   const threads = spans.flatMap((span) => span.threads).sort((a, b) => b.ms - a.ms);
   const sequential = threads.filter((thread) => !thread.name.startsWith("verif"));
   const sentBytes = Math.max(...spans.map((span) => span.sentBytes));
+  const onLinks = Math.max(0, ...linksBefore.map((bytes, node) => linkBytes(at(after, node).status.pid) - bytes));
   // Under a quota or a mask, the machine's other cores are idle but of no use.
   const { cores, isShared } = cluster.mask ?? { cores: availableProcessors(), isShared: true };
   const ownCores = (figures.cpuUsPerCommand * figures.commands) / 1000 / ms + (isShared ? clients : relays);
@@ -74,14 +87,14 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     thread: at(threads, 0).ms / ms,
     disk: longestSyncMs(spans) / ms,
     relays,
-    link: cluster.mbit ? (8 * sentBytes) / (1000 * cluster.mbit * ms) : 0,
+    link: cluster.mbit ? (8 * onLinks) / (1000 * cluster.mbit * ms) : 0,
   };
   const gatewayUs = (cluster.gatewayUs?.() ?? 0) - gatewayBeforeUs;
   const otherPrograms = otherProgramsSince((figures.cpuUsPerCommand * figures.commands + gatewayUs) / 1000);
   const steadyLoad = "rate" in offer && isSaturated(figures, offer, cluster.p99MsMax) ? "saturating" : "sustained";
   recordRefusals(journal, figures);
   journal.observations.push({
-    name,
+    ...measurement,
     usage,
     otherPrograms: byHost === undefined ? otherPrograms : Math.max(...Object.values(byHost)),
     ...(byHost && { otherProgramsByHost: byHost }),
@@ -97,6 +110,8 @@ export async function observe(cluster: Observable, offer: Offer, name: string, j
     ...figures,
     ceiling: (1000 * figures.commands) / at(sequential, 0).ms,
     leaderBytes: sentBytes / figures.commands,
+    linkBytes: onLinks / figures.commands,
+    entryBytes: spans.reduce((sum, span) => sum + span.batchBytes, 0) / figures.commands,
     ofLeader: leaderFigures(before, after, figures.commands),
     durations: after.map(({ status }, node) => countedBetween(at(before, node).status, status)),
     regional: regionalOf(cluster, figures, [...before, ...after]),
@@ -131,6 +146,7 @@ type Span = {
   readonly machineBusy: number;
   readonly syncMs: number;
   readonly sentBytes: number;
+  readonly batchBytes: number;
   readonly endedTerms: number;
 };
 
@@ -144,6 +160,7 @@ function spanBetween(before: NodeReading, after: NodeReading): Span {
     machineBusy: busyMs / Math.max(1, busyMs + growth(({ coresIdleMs }) => coresIdleMs)),
     syncMs: 1000 * growth(({ status }) => status.durations?.log_sync_duration?.sum),
     sentBytes: growth(({ status }) => status.peers.reduce((sum, { sentBytes = 0 }) => sum + sentBytes, 0)),
+    batchBytes: growth(({ status }) => status.counters.sender?.["bytes of batches"]),
     endedTerms:
       growth(({ status }) => status.counters.endedTerms?.failed) +
       growth(({ status }) => status.counters.endedTerms?.planned),

@@ -5,36 +5,16 @@ import { dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import type { JunoClient } from "../../client/client.ts";
-import type { ContractCall } from "../../client/contracts/encode-call.ts";
 import { checkSource, createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
 import { publishedModules } from "../../client/contracts/published-modules.ts";
-import { type Ledger, ledgerOf } from "../../client/ledger.ts";
+import { ledgerOf } from "../../client/ledger.ts";
 import { encodePayload } from "../../client/payload.ts";
+import type { Workload as WorkloadModule, WorkloadQuery, WorkloadSizes } from "../../client/workload.ts";
 import { toJson } from "../../sdk/native-values.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { ownRoot } from "./installation.ts";
 import type { Random } from "./random.ts";
 import type { Prepared, Workload } from "./workloads.ts";
-
-type Shared = Pick<Workload, "accounts" | "payload"> & { readonly principals: readonly string[] };
-export type SetUp = Shared & { readonly ledger: Ledger; readonly publish: (module: string) => Promise<void> };
-export type Turn = Shared & {
-  readonly key: number;
-  readonly number: number;
-  readonly random: Random["below"];
-  readonly data: unknown;
-};
-
-/** As for `query` of the library. */
-export type Query = { readonly module: string; readonly query: string | Uint8Array };
-
-type Command = string | Uint8Array | ContractCall | Query;
-
-type WorkloadModule = {
-  readonly allowRefusals?: unknown;
-  readonly setup?: (given: SetUp) => unknown;
-  readonly next: (turn: Turn) => Command | Promise<Command>;
-};
 
 export function loadWorkload({ name, file = "" }: Workload): Promise<WorkloadModule> {
   return naming(name, file, async () => {
@@ -81,7 +61,7 @@ export async function ownCommands(
   workload: Workload,
   { owners, data }: Prepared,
   random: Random,
-): Promise<(key: number) => Promise<Uint8Array | Query>> {
+): Promise<(key: number) => Promise<Uint8Array | WorkloadQuery>> {
   const { next } = await loadWorkload(workload);
   const known = createKnownModules((question) => publishedModules(client, question));
   const [shared, members] = [sharedOf(workload, owners), client.members()];
@@ -103,7 +83,7 @@ export async function ownCommands(
     });
 }
 
-function isQuery(request: unknown): request is Query {
+function isQuery(request: unknown): request is WorkloadQuery {
   const { module, query, command } = Object(request);
   return (
     typeof module === "string" && command === undefined && (typeof query === "string" || query instanceof Uint8Array)
@@ -115,7 +95,7 @@ function lineOfSyntaxError(file: string): string | undefined {
   return /^.*:(\d+)\n/.exec(spawnSync(process.execPath, ["--check", file], { encoding: "utf8" }).stderr)?.[1];
 }
 
-function sharedOf({ accounts, payload }: Workload, owners: readonly string[]): Shared {
+function sharedOf({ accounts, payload }: Workload, owners: readonly string[]): WorkloadSizes {
   return { accounts, payload, principals: owners.map((owner) => `key:${owner}`) };
 }
 

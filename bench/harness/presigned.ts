@@ -7,6 +7,7 @@ import { readClientIdentity } from "../../config/identity.ts";
 import { openLinks } from "../../config/links.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { saysOk } from "../../state-machine/outcome-bytes.ts";
 import { open } from "../../wire/envelope.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
@@ -17,7 +18,6 @@ import { threadCpuMs } from "./generator.ts";
 import { keepOpen, loadFiguresOf } from "./keep-open.ts";
 import type { Target } from "./measure-flood.ts";
 import { collectRefusals } from "./refusals.ts";
-import { unlessAborted } from "./unless-aborted.ts";
 import { at, judgeRefusal } from "./workloads.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 

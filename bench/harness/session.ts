@@ -6,6 +6,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { createProgress, type Progress } from "../../cli/progress.ts";
+import { StillPending } from "../../client/job.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../config/node-config.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
@@ -13,11 +14,11 @@ import { downSettings, regionSettings } from "../regions/region-report.ts";
 import type { Regions } from "../regions/regions.ts";
 import { readRegionsFile } from "../regions/regions-file.ts";
 import type { RemoteHosts } from "../remote/remote-hosts.ts";
-import type { Picture } from "../report/charts.ts";
-import { type Headline, renderResult } from "../report/result-table.ts";
+import { type Report, shownRun } from "../report/report.ts";
+import { renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, type Settings } from "../report/run-file.ts";
 import { type Destination, drawingAdvice, folderForIncomplete, saveRun, writeLogs } from "../report/save-run.ts";
-import type { Row, Summary } from "../report/series.ts";
+import type { Row } from "../report/series.ts";
 import { writePages } from "../report/write-pages.ts";
 import { comparisonOf } from "../sides/comparison.ts";
 import { otherRevisionOf, packageNote, sharedNote } from "../sides/other-checkout.ts";
@@ -31,7 +32,6 @@ import { mergeRefusals } from "./refusals.ts";
 import { commitText, type Revision, readSetup, type Setup, sharedPlacement } from "./setup.ts";
 import { requireSharable, type SharingFlags } from "./shared-processes.ts";
 import { readStorage } from "./storage.ts";
-import { olderRulesFor } from "./workload-rules.ts";
 
 /** Flags of every benchmark. */
 export type CommonFlags = {
@@ -73,20 +73,11 @@ export type Session = {
   readonly regions?: Regions | undefined;
 };
 
-export type Benchmark<Flags extends CommonFlags> = {
-  readonly name: string;
-  /** The figures that answer its question. Only these are printed. */
-  readonly headline: Headline;
-  /** Adjusts the figures that are printed or plotted. The run's files keep the plain medians. */
-  readonly shownSummary?: (summary: readonly Summary[]) => Summary[];
-  /** Whether it compares lists of the nodes' settings, or starts no nodes. Otherwise each setting has one value. */
-  readonly nodes?: "swept" | "none";
+export type Benchmark<Flags extends CommonFlags> = Report & {
   /** Where nodes and clients run, unless all are on this machine. */
   readonly placed?: string;
   /** Undefined if the benchmark cannot run on this machine; it has printed the reason. */
   readonly measure: (flags: Flags, session: Session) => Promise<Measured | undefined>;
-  /** Pictures depend on the run file only. */
-  readonly pictures: (file: RunFile) => readonly Picture[];
 };
 
 /** Drawing takes a second or two, which a shorter run spends only once. */
@@ -99,9 +90,9 @@ const redrawAfterMs = 30_000;
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
-  flags: Flags & Pick<SweepFlags, "regions" | "against"> & SharingFlags,
+  flags: Flags & Pick<SweepFlags, "regions" | "against" | "otherClient"> & SharingFlags,
 ): Promise<boolean> {
-  const { name, placed, measure, pictures } = benchmark;
+  const { name, placed, measure } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
     const regions = regionsOf(flags);
     for (const warning of regions?.warnings ?? []) session.say(`Warning: ${warning}`);
@@ -129,7 +120,7 @@ export function runBenchmark<Flags extends CommonFlags>(
     const { logs } = session.journal;
     const fileOf = (measured: Measured): RunFile =>
       completeRun(measured, { name, setup, other }, flags, { ...session, regions });
-    const destination: Destination = { folder, pictures, written: [] };
+    const destination: Destination = { folder, report: benchmark, written: [] };
     const { soFar, ...keeping } = keepResults(flags, session);
     const saveSoFar = async (): Promise<void> => {
       const file = fileOf(soFar("the run had not ended when this was written"));
@@ -147,7 +138,7 @@ export function runBenchmark<Flags extends CommonFlags>(
         session.say(`The nodes' logs: ${writeLogs(folderForIncomplete(folder, name), name, logs)}`);
       throw new Error(file?.errors.join("\n") || "nothing was measured");
     }
-    const shown = { ...file, summary: benchmark.shownSummary?.(file.summary) ?? file.summary };
+    const shown = shownRun(file, benchmark);
     context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(shown, benchmark.headline));
     await saveRun(destination, file, logs, session.say);
     for (const page of writePages(folder)) session.say(`Updated: ${page}`);
@@ -161,7 +152,7 @@ export function runBenchmark<Flags extends CommonFlags>(
 function completeRun(
   measured: Measured,
   { name, setup, other }: { readonly name: string; readonly setup: Setup; readonly other: Revision | undefined },
-  { processes, quick }: CommonFlags & SharingFlags,
+  { processes, quick, otherClient = false }: CommonFlags & SharingFlags & Pick<SweepFlags, "otherClient">,
   { set, regions, journal: { errors, turns, refusals: counted, logs: _, ...conditions } }: Session,
 ): RunFile {
   const settings = {
@@ -169,6 +160,7 @@ function completeRun(
     ...(regions && { ...regionSettings(regions), ...downSettings(regions, measured.settings) }),
     ...(processes && { processes }),
     ...(other && { against: commitText(other) }),
+    ...(otherClient && { otherClient }),
     ...(set.length > 0 && { set }),
     ...(quick && { quick }),
   };
@@ -178,7 +170,11 @@ function completeRun(
     ...measured,
     settings,
     errors: [...errors, ...measured.errors],
-    notes: [...measured.notes, ...(other ? [sharedNote] : []), ...(other && !isCheckout ? [packageNote] : [])],
+    notes: [
+      ...measured.notes,
+      ...(other ? [sharedNote({ otherClient })] : []),
+      ...(other && !isCheckout ? [packageNote] : []),
+    ],
     conditions,
     ...(comparison && { comparison }),
     ...(refusals && { refusals }),
@@ -312,7 +308,7 @@ export async function openSession(
     bar: (unit, total) => {
       endBar();
       // A log shows no bar, and a measurement may take minutes to print its first line.
-      const bar = createProgress(stderr, unit, env.NO_COLOR, logLineMs);
+      const bar = createProgress(stderr, unit, logLineMs);
       progress = bar;
       return (done) => bar.update(done, total);
     },
@@ -324,8 +320,6 @@ export async function openSession(
       session.say(
         `Estimated duration: ${flags.quick ? "a minute or two" : `${durationText(60 * minutes)} with the default sizes`}.`,
       );
-    const older = flags.workload?.includes(".") ? olderRulesFor(resolve(flags.workload)) : undefined;
-    if (older !== undefined) session.say(older.warning);
     return await work({ ...session, ...nodeChoices(verb, flags, env) });
   } catch (error) {
     const reason = session.signal.aborted
@@ -349,5 +343,7 @@ export function outFolder(out: string | undefined, name: string, startedAt: stri
 }
 
 export function reasonOf(error: unknown): string {
+  // A client reports only its pending commands. The cause says why it stopped waiting, such as a node that has ended.
+  if (error instanceof StillPending && error.cause instanceof Error) return `${error.cause.message}; ${error.message}`;
   return error instanceof Error ? error.message : String(error);
 }

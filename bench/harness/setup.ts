@@ -100,11 +100,6 @@ export function sharedPlacement(processes: number | "auto"): string {
   return `${placement(cores, physicalCores)}, with --processes ${processes}`;
 }
 
-/** Run files before version 0.7 have other words for the same placement. */
-export function placementOf({ placed, cores }: Setup): string {
-  return placed.startsWith("all nodes and the client on ") ? placement(cores) : placed;
-}
-
 /** The setup in one line. */
 export function setupLine(setup: Setup): string {
   const { cpu, node, engine, commit, dirty, juno } = setup;

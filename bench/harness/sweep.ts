@@ -11,7 +11,7 @@ import { connectSpareClient } from "../faults/spare-client.ts";
 import { relayOptions } from "../links/delay-links.ts";
 import { equalDelays } from "../regions/regions.ts";
 import type { Settings } from "../report/run-file.ts";
-import { labelled } from "../report/series.ts";
+import { type Traits, variantLabel } from "../report/traits.ts";
 import { pairRuns, runsMin } from "../sides/ratio-interval.ts";
 import type { Side } from "../sides/turn.ts";
 import {
@@ -24,6 +24,7 @@ import {
 import type { SweepFlags } from "./flags.ts";
 import { generatorOf, type LoadGenerator } from "./generator.ts";
 import { startGenerators } from "./generator-calls.ts";
+import { ownRoot } from "./installation.ts";
 import { startGeneratorThreads } from "./local-generators.ts";
 import type { Generated, Target } from "./measure-flood.ts";
 import type { Observable } from "./observe.ts";
@@ -40,6 +41,7 @@ const swept = ["nodes", "down", "payload", "open", "batch", "delay"] as const;
 export type Variant = { readonly [Name in (typeof swept)[number]]?: number } & {
   /** Names the values that differ between the variants; empty if there is only one. */
   readonly label: string;
+  readonly traits?: Traits;
   readonly nodes: number;
   readonly set: readonly string[];
   /** The layout that the benchmark has chosen for all sizes. */
@@ -81,7 +83,7 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
       values.map((value) => ({
         ...one,
         ...change(value, one),
-        label: labelled(one.label, values.length > 1 ? `${name}=${value}` : ""),
+        ...(values.length > 1 && withMoreTraits(one, { swept: { ...one.traits?.swept, [name]: String(value) } })),
       })),
     );
   };
@@ -112,20 +114,26 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
   return withOneLayout(variants, { settings, hosts });
 }
 
+/** The traits and the label of a variant that also has these traits. */
+export function withMoreTraits(variant: Variant, more: Traits): { readonly traits: Traits; readonly label: string } {
+  const traits = { ...variant.traits, ...more };
+  return { traits, label: variantLabel(traits) };
+}
+
 /** With `--against`, each variant runs on both checkouts. Otherwise a sweep of just two variants compares those. */
 function withSides(variants: Variant[], against: string | undefined): Variant[] {
   if (against === undefined)
     return variants.length === 2
       ? variants.map((variant, place) => ({ ...variant, side: { label: variant.label, isSecond: place === 1 } }))
       : variants;
-  const onSide = (variant: Variant, side: Side): Variant => ({
+  const onSide = (variant: Variant, checkout: "this" | "other"): Variant => ({
     ...variant,
-    side,
-    label: labelled(variant.label, side.label),
+    ...withMoreTraits(variant, { checkout }),
+    side: { label: variantLabel({ checkout }), isSecond: checkout === "this" },
   });
   return variants.flatMap((variant) => [
-    { ...onSide(variant, { label: "other checkout", isSecond: false }), checkout: resolve(against) },
-    onSide(variant, { label: "this checkout", isSecond: true }),
+    { ...onSide(variant, "other"), checkout: resolve(against) },
+    onSide(variant, "this"),
   ]);
 }
 
@@ -166,7 +174,7 @@ export function sweepSettings(flags: SweepFlags, [first]: readonly Variant[]): S
 /** It has a `driver` if its clients run on this thread. */
 export type SweptCluster = BenchCluster & Generated & Pick<Observable, "watchHosts"> & { readonly driver?: Driver };
 
-export type Use = Pick<SweepFlags, "threads" | "audit"> & {
+export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {
   readonly workload: Workload;
   readonly gateway?: boolean;
   readonly quietClient?: boolean;
@@ -260,7 +268,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
 }
 
 async function startCluster(
-  { label, nodes, down = 0, layout, processes, set, payload, delay = 0, checkout }: Variant,
+  { label, traits, nodes, down = 0, layout, processes, set, payload, delay = 0, checkout }: Variant,
   use: Use,
   session: Session,
   cleaning: AsyncDisposableStack,
@@ -271,6 +279,7 @@ async function startCluster(
   const workload = { ...use.workload, payload };
   const options = {
     name: label,
+    traits,
     nodes,
     down,
     layout,
@@ -280,8 +289,8 @@ async function startCluster(
     engine,
     signal,
     journal,
-    rules: workload.rules,
     nodesCheckout: checkout,
+    ...(use.otherClient && { clientCheckout: checkout ?? ownRoot }),
     ...(use.quietClient && { spareClients: 1 }),
   };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));

@@ -179,7 +179,11 @@ async function warmUpAsMeasured(
   session: Session,
 ): Promise<void> {
   const watch = sampleEveryMs === undefined ? undefined : await watchNodes(cluster, sampleEveryMs);
-  await warmUp(cluster, { name, floods, ...plan, processNodes: processNodesOf(variant) }, session).finally(watch?.stop);
+  await warmUp(
+    cluster,
+    { name, traits: variant.traits, floods, ...plan, processNodes: processNodesOf(variant) },
+    session,
+  ).finally(watch?.stop);
   await watch?.samples;
 }
 

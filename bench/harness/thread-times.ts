@@ -1,20 +1,26 @@
 /** Reads a node's processor time by thread, as Linux counts it. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import type { ActorName } from "../../actors/mailbox.ts";
 
 /** Threads of a node in the layout `spread`; `other` is garbage collection, the main thread and the system's threads. */
-export const threadNames = [
-  "clients",
-  "receiver",
-  "verifier",
-  "consensus",
-  "log",
-  "commit-tracker",
-  "applier",
-  "hasher",
-  "sender",
-  "other",
-] as const;
-export type ThreadName = (typeof threadNames)[number];
+export type ThreadName = ActorName | "clients" | "verifier" | "hasher" | "other";
+
+/** In the order of the reports. It is a record so that the compiler reports a missing actor. */
+const worksInOrder: { readonly [Name in ThreadName]: boolean } = {
+  clients: true,
+  receiver: true,
+  verifier: false,
+  consensus: true,
+  log: true,
+  "commit-tracker": true,
+  applier: true,
+  hasher: true,
+  sender: true,
+  other: false,
+};
+
+// The type of `worksInOrder` allows no other keys.
+export const threadNames = Object.keys(worksInOrder) as readonly ThreadName[];
 
 export function byThread<Value>(of: (thread: ThreadName) => Value): Record<ThreadName, Value> {
   // Every name gets an entry.
@@ -74,9 +80,7 @@ export function threadsObstacle(): string | undefined {
 }
 
 /** Threads that do their work in order, so that more cores do not help them. */
-export const serialThreads: readonly ThreadName[] = threadNames.filter(
-  (name) => name !== "verifier" && name !== "other",
-);
+export const serialThreads: readonly ThreadName[] = threadNames.filter((name) => worksInOrder[name]);
 
 /** Microseconds that each thread runs during `work`, on the node where that thread is busiest. */
 export async function busiestDuring<Result>(

@@ -1,5 +1,7 @@
 /** Warms a cluster up by work: V8 compiles a node's hot paths after a number of commands, however long they take. */
+
 import { labelled } from "../report/series.ts";
+import type { WithTraits } from "../report/traits.ts";
 import { batchCommands, type Flood, openMin } from "./generator.ts";
 import type { Extent } from "./keep-open.ts";
 import { type Generated, measureFlood, type Target, warmUpCommands, warmUpSecondsMax } from "./measure-flood.ts";
@@ -9,7 +11,7 @@ import type { Session } from "./session.ts";
 export type WarmUp = Extent | "steady";
 
 /** `floods` are the loads that will be measured. */
-export type WarmUpPlan = {
+export type WarmUpPlan = WithTraits & {
   readonly name: string;
   readonly floods: readonly Flood[];
   readonly extent: WarmUp;
@@ -44,7 +46,7 @@ export function isWarm(commands: number, costs: readonly number[], needed: numbe
 /** Records the result in the session's journal. */
 export async function warmUp(
   target: Target | Generated,
-  { name, floods, extent, processNodes = 1, sharedCounts = [] }: WarmUpPlan,
+  { name, traits, floods, extent, processNodes = 1, sharedCounts = [] }: WarmUpPlan,
   session: Session,
 ): Promise<void> {
   const startedAt = performance.now();
@@ -73,7 +75,7 @@ export async function warmUp(
       await sendRound([flood], count && extent.seconds ? { count, seconds: sharedTimesMax * extent.seconds } : extent);
       sharedCounts[place] ??= commands - before;
     }
-    session.journal.warmUps.push({ name, commands, seconds: seconds(), isWarm: commands >= needed });
+    session.journal.warmUps.push({ name, traits, commands, seconds: seconds(), isWarm: commands >= needed });
     return;
   }
   const bar = session.bar("commands of the warm-up", needed);
@@ -90,7 +92,7 @@ export async function warmUp(
     if (commands < needed) bar(commands);
   }
   session.endBar();
-  const record = { name, commands, seconds: seconds(), isWarm: isWarm(commands, costs, needed) };
+  const record = { name, traits, commands, seconds: seconds(), isWarm: isWarm(commands, costs, needed) };
   session.journal.warmUps.push(record);
   const result = record.isWarm ? "warm" : "still not warm";
   session.say(`${labelled(name, result)} after ${commands.toLocaleString("en")} commands in ${record.seconds} s`);

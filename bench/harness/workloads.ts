@@ -12,11 +12,13 @@ import type { JunoClient } from "../../client/client.ts";
 import { floodCommand } from "../../client/flood.ts";
 import { ledgerOf } from "../../client/ledger.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
+import type { WorkloadQuery } from "../../client/workload.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { saysOk } from "../../state-machine/outcome-bytes.ts";
 import type { Regions } from "../regions/regions.ts";
 import type { Settings } from "../report/run-file.ts";
 import { type SweepFlags, type WorkloadFlags, workloadNames } from "./flags.ts";
-import { moduleFile, ownRoot } from "./installation.ts";
+import { moduleFile } from "./installation.ts";
 import {
   type Accounts,
   balanceExpression,
@@ -29,12 +31,10 @@ import {
   transferCall,
   unitCode,
 } from "./money-accounts.ts";
-import { loadWorkload, ownCommands, type Query, setUpOwn } from "./own-workload.ts";
+import { loadWorkload, ownCommands, setUpOwn } from "./own-workload.ts";
 import type { Random } from "./random.ts";
 import { countRefusal, createRefusalCounter, type RefusalCounter } from "./refusals.ts";
 import type { OnPart } from "./request-kinds.ts";
-import { unlessAborted } from "./unless-aborted.ts";
-import { olderRulesFor } from "./workload-rules.ts";
 
 export type Workload = {
   /** One of `workloadNames`, `payload`, or the name of the user's file. */
@@ -45,8 +45,6 @@ export type Workload = {
   readonly file?: string;
   /** The state machine that runs them instead of contracts. */
   readonly application?: string | undefined;
-  /** Set if the newest rules would refuse its modules. */
-  readonly rules?: number | undefined;
   readonly payload?: number | undefined;
   /** How many load generators share the keys, if there are several. */
   readonly generators?: number;
@@ -83,11 +81,8 @@ export type DriverOptions = {
   readonly signal: AbortSignal;
   /** Shows how many accounts are opened. */
   readonly bar?: ((unit: string, total: number) => (done: number) => void) | undefined;
-  /**
-   * The checkout whose nodes and clients run, if versions are compared. Calls then go as ready bytes, since the libraries of older versions
-   * take no values.
-   */
-  readonly checkout?: string;
+  /** Set if the clients of two checkouts are compared. Calls then go as ready bytes. */
+  readonly clientCheckout?: string;
 };
 
 export const standardAccounts = 100_000;
@@ -106,12 +101,10 @@ export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & 
   if (!workloadNames.some((known) => known === name)) {
     const file = name === "payload" ? payloadFile : resolve(name);
     if (!existsSync(file)) throw new Error(`${file}: no such file; correct --workload`);
-    const rules = olderRulesFor(file)?.rules;
     return {
       name: basename(name),
       file,
       application,
-      ...(rules && { rules }),
       keys: flags.keys ?? base.keys,
       accounts: flags.accounts ?? base.accounts,
     };
@@ -131,14 +124,13 @@ export function demoOf(keys: number): Workload {
   return { name: "demo", keys, accounts: demoAccounts };
 }
 
-export function settingsOf({ name, keys, generators, accounts, application, rules }: Workload): Settings {
+export function settingsOf({ name, keys, generators, accounts, application }: Workload): Settings {
   return {
     workload: name,
     keys,
     ...(generators && { generators }),
     accounts,
     ...(application && { application: basename(application) }),
-    ...(rules && { rules }),
   };
 }
 
@@ -272,11 +264,11 @@ export function judgeRefusal(
 
 function ownDriver(
   load: Pick<Driver, "senders" | "workload" | "refusals">,
-  requestOf: (key: number) => Promise<Uint8Array | Query>,
+  requestOf: (key: number) => Promise<Uint8Array | WorkloadQuery>,
 ): Driver {
   const { senders, workload } = load;
   const ledgers = senders.map(({ client }) => ledgerOf(client));
-  const ask = async (key: number, { module, query }: Query): Promise<void> => {
+  const ask = async (key: number, { module, query }: WorkloadQuery): Promise<void> => {
     const { ok, text } = await at(ledgers, key).query(module, query);
     const error = ok ? undefined : judgeRefusal(load, "query", text);
     if (error !== undefined) throw error;
@@ -314,11 +306,11 @@ export async function openDemoAccounts(client: JunoClient, signal: AbortSignal):
 export async function openMoneyAccounts(
   client: JunoClient,
   accounts: Accounts,
-  { signal, bar, checkout = ownRoot }: Omit<DriverOptions, "random">,
+  { signal, bar }: Omit<DriverOptions, "random">,
 ): Promise<void> {
   for (const path of [moneyPath, openerPath] as const) {
     const isPublished = saysOk((await client.query(`${path}\n0`, { signal })).outcome);
-    if (!isPublished) requireOk(await client.send(publication(path, checkout), { signal }));
+    if (!isPublished) requireOk(await client.send(publication(path), { signal }));
   }
   const [issue = "", ...openings] = openingCommands(accounts);
   requireOk(await client.send(issue, { signal }));
@@ -342,7 +334,7 @@ type Send = (count: number) => Promise<void>;
 
 async function transfersOf(client: JunoClient, key: number, accounts: Accounts, options: DriverOptions): Promise<Send> {
   const calls = (count: number) => Array.from({ length: count }, () => transferCall(accounts, key, options.random));
-  if (options.checkout !== undefined) return (count) => sendPayloads(client, calls(count).map(payloadOf));
+  if (options.clientCheckout !== undefined) return (count) => sendPayloads(client, calls(count).map(payloadOf));
   const ledger = ledgerOf(client);
   const send: Send = async (count) => {
     if (count === 1) return void (await ledger.send(at(calls(1), 0)));

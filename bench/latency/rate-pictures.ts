@@ -1,10 +1,12 @@
 /** The pictures of latencies by rate. */
+
 import { at, loadTitle } from "../harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "../report/charts.ts";
 import type { RunFile } from "../report/run-file.ts";
-import { labelled, ofMetric, type Summary } from "../report/series.ts";
+import { ofMetric, type Summary } from "../report/series.ts";
+import { isSameVariant, variantLabel } from "../report/traits.ts";
 import { isLowerBound, isMedianLowerBound } from "./lower-bounds.ts";
-import { type Line, linesOf, seriesName, variantOf } from "./rate-table.ts";
+import { type Line, linesOf } from "./rate-table.ts";
 import { stagePictures } from "./stage-report.ts";
 
 const hollowText = "hollow: overloaded";
@@ -13,20 +15,18 @@ const logTicks = [1, 3, 10, 30, 100, 300, 1000, 3000, 10_000, 30_000, 100_000];
 export function latencyPictures(file: RunFile): Picture[] {
   const { benchmark, setup, settings, summary } = file;
   const [latencies, answered] = [ofMetric(summary, "latency"), ofMetric(summary, "answered")];
-  const lines = linesOf(summary, Number(settings.seconds)).filter(
-    (line) => line.answered.metric !== "answered by kind",
-  );
+  const lines = linesOf(summary).filter((line) => line.answered.metric !== "answered by kind");
   const direct = lines.filter((line) => line.answered.metric === "answered");
   const y = { title: "ms from when due", scale: "log" } as const;
-  const curves = (title: string, percentile: string): Panel => {
-    const points = direct.flatMap(({ answered: { series, x, median }, unanswered, isOverloaded }) =>
+  const curves = (title: string, percentile: number): Panel => {
+    const points = direct.flatMap(({ answered: rate, unanswered, isOverloaded }) =>
       latencies
-        .filter((one) => one.x === x && one.series === labelled(variantOf(series), percentile))
+        .filter((one) => one.x === rate.x && isSameVariant(one, rate) && one.traits?.percentile === percentile)
         .map((one) => ({
           ...pointOf(one, unanswered, isOverloaded),
-          series: variantOf(series),
-          x: median,
-          order: Number(x),
+          series: variantLabel(rate.traits),
+          x: rate.median,
+          order: Number(rate.x),
         })),
     );
     const hasSeveral = new Set(points.map(({ series }) => series)).size > 1;
@@ -75,8 +75,8 @@ export function latencyPictures(file: RunFile): Picture[] {
   if (latencies.length === 0) return [draw("latency", question, lines, ways)];
   const hasGateway = ofMetric(summary, "answered by the gateway").length > 0;
   return [
-    draw(benchmark, question, direct, curves("Median", "p50"), curves("99th percentile", "p99")),
-    ...(answered.every(({ series }) => series === seriesName)
+    draw(benchmark, question, direct, curves("Median", 50), curves("99th percentile", 99)),
+    ...(answered.every(({ traits }) => variantLabel(traits) === "")
       ? [draw(`${benchmark}-percentiles`, "How long do the slowest commands wait?", direct, percentiles)]
       : []),
     ...stagePictures(file),
@@ -132,8 +132,9 @@ function doubtLines(lines: readonly Line[]): string[] {
 /** The curves of the first run. Each ends at its first lower bound, since the later ones only show when the wait ended. */
 function percentilePoints({ rows, samples }: RunFile): LatencyPoint[] {
   const curves = Map.groupBy(inverse(samplePoints(samples.filter(({ run }) => run === 1))), ({ series }) => series);
+  const rateOf = (curve: string) => samples.find(({ series }) => series === curve)?.traits?.rate;
   return [...curves].flatMap(([series, points]) => {
-    const counted = rows.find(({ metric, run, x }) => metric === "unanswered" && run === 1 && `${x}/s` === series);
+    const counted = rows.find(({ metric, run, x }) => metric === "unanswered" && run === 1 && x === rateOf(series));
     const end = points.findIndex(({ y }) => isLowerBound(y, counted?.value ?? 0));
     return end < 0 ? points : [...points.slice(0, end), { ...at(points, end), isBound: true }];
   });

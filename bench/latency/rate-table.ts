@@ -1,7 +1,9 @@
 /** The table of latencies by offered rate, and its notes. */
+
 import type { Via } from "../harness/flags.ts";
 import { shownWithSpread } from "../report/result-table.ts";
-import { ofMetric, type Row, type Summary, summarize } from "../report/series.ts";
+import { labelled, ofMetric, type Row, type Summary, summarize } from "../report/series.ts";
+import { isSameVariant, variantLabel } from "../report/traits.ts";
 import { doubtsOf, shownLatency } from "./lower-bounds.ts";
 import { stagesNote, stageTable } from "./stage-report.ts";
 import { stageMetric } from "./stages.ts";
@@ -18,18 +20,12 @@ export const titles: Readonly<Record<Via, string>> = {
 /** On a logarithmic axis, a smaller change of a latency stays within its dot. */
 const visibleShare = 0.1;
 
-/** The variant of a series whose name ends with `seriesName`. */
-export function variantOf(series: string): string {
-  return series.slice(0, -`, ${seriesName}`.length);
-}
-
 /** One rate of one way. `way` begins with the variant. */
 export type Line = {
   readonly way: string;
   readonly answered: Summary;
   readonly p50: Summary | undefined;
   readonly p99: Summary | undefined;
-  /** A count in run files before version 0.7, and a share since. */
   readonly unanswered: Summary | undefined;
   readonly doubts: string;
   /** Whether the doubts could visibly move a point of a picture. */
@@ -38,24 +34,27 @@ export type Line = {
   readonly isOverloaded: boolean;
 };
 
-/** `seconds` at each rate are needed only for run files before version 0.7. */
-export function linesOf(summary: readonly Summary[], seconds = 1): Line[] {
+export function linesOf(summary: readonly Summary[]): Line[] {
   return summary
     .filter(({ metric }) => metric.startsWith("answered"))
     .map((answered) => {
-      const way = answered.series.replace(seriesName, titles.library);
-      const atRate = summary.filter(({ x }) => x === answered.x);
-      const find = (metric: string, name: string) => ofMetric(atRate, metric).find(({ series }) => series === name);
-      const [p50, p99] = ["p50", "p99"].map((name) => atRate.find(({ series }) => series === `${way}, ${name}`));
-      const share = find(unansweredMetric, way);
-      const count = find("unanswered", answered.series);
-      const percent = share?.max ?? (100 * (count?.max ?? 0)) / (Number(answered.x) * seconds);
-      const lateMs = find(lateMetric, answered.series)?.max ?? 0;
+      const { via = "library", kind } = answered.traits ?? {};
+      const way = labelled(variantLabel(answered.traits), titles[via], kind ?? "");
+      const own = summary.filter(
+        (one) =>
+          one.x === answered.x && isSameVariant(one, answered) && one.traits?.via === via && one.traits.kind === kind,
+      );
+      const find = (metric: string) => ofMetric(own, metric)[0];
+      const latencies = ofMetric(own, kind === undefined ? "latency by way" : "latency by kind");
+      const [p50, p99] = [50, 99].map((percent) => latencies.find(({ traits }) => traits?.percentile === percent));
+      const share = find(unansweredMetric);
+      const percent = share?.max ?? 0;
+      const lateMs = find(lateMetric)?.max ?? 0;
       const isDistorted = percent > 0 || lateMs >= visibleShare * (p99?.max ?? 0);
       const doubts = doubtsOf(percent, lateMs, p99?.max ?? 0);
-      const saturated = find("saturated", answered.series) ?? find("gateway saturated", answered.series);
+      const saturated = find("saturated") ?? find("gateway saturated");
       const isOverloaded = (saturated?.median ?? 0) >= 0.5;
-      return { way, answered, p50, p99, unanswered: share ?? count, doubts, isDistorted, isOverloaded };
+      return { way, answered, p50, p99, unanswered: share, doubts, isDistorted, isOverloaded };
     });
 }
 
@@ -78,12 +77,12 @@ export function latencyTable(summary: readonly Summary[]): string[][] {
 
 export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {
   const summary = summarize(rows);
-  const saturated = summary.filter(({ metric, median }) => metric.endsWith("saturated") && median >= 0.5);
-  const firstOf = (series: string) => saturated.find((one) => one.series === series)?.x;
-  const limits = [...new Set(ofMetric(summary, "saturated").map(({ series }) => series))].map((series) => {
-    const [rate, variant] = [firstOf(series), variantOf(series)];
-    return `${variant && `${variant}: `}${rate === undefined ? "the library sustained every rate" : `${rate}/s is the first rate that was not sustained`}.`;
-  });
+  const limits = [...Map.groupBy(ofMetric(summary, "saturated"), ({ traits }) => variantLabel(traits))].map(
+    ([variant, rates]) => {
+      const rate = rates.find(({ median }) => median >= 0.5)?.x;
+      return `${variant && `${variant}: `}${rate === undefined ? "the library sustained every rate" : `${rate}/s is the first rate that was not sustained`}.`;
+    },
+  );
   return [
     "latencies count from when a command was due; delays of the client's own sending are included.",
     ...limits,

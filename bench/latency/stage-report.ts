@@ -1,10 +1,12 @@
 /** The table and the picture of a median latency by stage. */
+
 import { loadTitle } from "../harness/workloads.ts";
 import { type Picture, picture } from "../report/charts.ts";
 import { shown } from "../report/result-table.ts";
 import type { RunFile } from "../report/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../report/series.ts";
-import { type Stage, stageMetric, stageNames } from "./stages.ts";
+import { isSameVariant, variantLabel } from "../report/traits.ts";
+import { stageMetric, stageNames } from "./stages.ts";
 
 /** One rate of one variant. `stages` follows `stageNames`; it and `measured` are in milliseconds, or in percent. */
 type Bar = {
@@ -17,26 +19,17 @@ type Bar = {
 export const stagesNote =
   "each stage is a median of its own. The rest is what they leave of the measured one: the client's work, the way to the leader and back, and the waits between threads.";
 
-/** Run files of version 0.7 split one stage in two. */
-const formerParts: Partial<Record<Stage, readonly string[]>> = {
-  "syncs and votes": ["the log's syncs", "rounds of votes"],
-};
-
 function barsOf(summary: readonly Summary[]): Bar[] {
-  const [first] = stageNames;
   return ofMetric(summary, stageMetric)
-    .filter(({ series }) => series.endsWith(first))
-    .map(({ series, x }) => {
-      const variant = series.slice(0, -`, ${first}`.length);
-      const medianOf = (metric: string, name: string): number =>
-        ofMetric(summary, metric).find((one) => one.x === x && one.series === labelled(variant, name))?.median ?? 0;
+    .filter(({ traits }) => traits?.stage === 0)
+    .map((first) => {
+      const own = summary.filter((one) => one.x === first.x && isSameVariant(one, first));
+      const stages = ofMetric(own, stageMetric);
       return {
-        name: labelled(variant, `${x.toLocaleString("en")}/s`),
-        stages: stageNames.map((stage) =>
-          [stage, ...(formerParts[stage] ?? [])].reduce((ms, part) => ms + medianOf(stageMetric, part), 0),
-        ),
-        measured: medianOf("latency", "p50"),
-        isSaturated: medianOf("saturated", "open loop") >= 0.5,
+        name: labelled(variantLabel(first.traits), `${first.x.toLocaleString("en")}/s`),
+        stages: stageNames.map((_, stage) => stages.find(({ traits }) => traits?.stage === stage)?.median ?? 0),
+        measured: ofMetric(own, "latency").find(({ traits }) => traits?.percentile === 50)?.median ?? 0,
+        isSaturated: ofMetric(own, "saturated").some(({ median }) => median >= 0.5),
       };
     });
 }
@@ -61,7 +54,7 @@ export function stagePictures({ setup, settings, summary }: RunFile): Picture[] 
   const { name, spec } = picture("latency-stages", setup, { question: "Where does a command's time go?", load }, [], 1);
   // Vega-Lite's compiler reports what it cannot draw.
   const stacked = { ...spec, concat, resolve: { scale: { color: "shared" } } } as Picture["spec"];
-  return [{ name, spec: stacked, shows: (measurement) => !measurement.includes("gateway") }];
+  return [{ name, spec: stacked, shows: ({ traits }) => (traits?.via ?? "library") === "library" }];
 }
 
 function inPercent(bar: Bar): Bar {

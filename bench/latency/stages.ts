@@ -3,11 +3,14 @@ import type { Durations, NodeStatus } from "../../cluster/status/node-status.ts"
 
 /** In the order of a command's path. The last one is what the others leave of the latency. */
 export const stageNames = [
+  // From when a command was due until the generator passed it to the library.
   "sent late",
+  // At the leader, before and after the check of its signature.
   "waiting for a batch",
   // One stage: a write also waits for the sync before it, and a vote for its follower's disk, and the leader counts neither apart.
   "syncs and votes",
   "applying",
+  // Signing, the way to the leader and back, checking signatures, and the waits between threads.
   "client and back (the rest)",
 ] as const;
 export type Stage = (typeof stageNames)[number];
@@ -60,6 +63,7 @@ export function stagesOf(
     "waiting for a batch": waiting,
     "syncs and votes": commit,
     applying,
+    // Signing, the way to the leader and back, checking signatures, and the waits between threads.
     "client and back (the rest)": Math.max(0, client.p50Ms - client.lateMs - waiting - commit - applying),
   };
 }

@@ -30,7 +30,7 @@ async function delayLinks(
   workerData: RelayJob,
   relays: AsyncDisposableStack,
 ): Promise<void> {
-  const thread = new Worker(moduleFile("bench/links/relay-thread"), { workerData });
+  const thread = new Worker(moduleFile("bench/links/relay-thread"), { name: "bench/relay", workerData });
   relays.defer(async () => void (await thread.terminate()));
   const ports = new Map<string, number>();
   await rerouteLinks(layout, async (from, target) => {

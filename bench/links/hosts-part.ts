@@ -21,6 +21,9 @@ export type Network = { readonly mbit: number; readonly delayMs: number };
 
 export type HostsJob = {
   readonly nodes: number;
+  readonly down?: number;
+  /** Only floods of single commands, with the figures of the links. */
+  readonly isBySize?: boolean;
   readonly network: Network;
   readonly workloads: readonly Workload[];
   readonly sizes: OutsideSizes;
@@ -31,6 +34,9 @@ export type HostsFigures = { readonly rows: readonly Row[]; readonly elections: 
 
 type InnerJob = HostsJob &
   Pick<Session, "set"> & { readonly hosts: readonly Host[]; readonly engine: EngineName; readonly seed: number };
+
+export const busiestMetric = "busiest node's bytes per command";
+export const limitMetric = "limit with whole copies";
 
 if (import.meta.main) await answerJob(measureInside);
 
@@ -61,13 +67,13 @@ export function networkName({ mbit, delayMs }: Network): string {
 
 /** A cluster for each workload. Without a warm-up in `sizes`, it warms up until it is steady. */
 export function turnsOf(
-  { nodes, network, workloads, sizes }: HostsJob,
+  { nodes, down = 0, isBySize, network, workloads, sizes }: HostsJob,
   session: Session,
   hosts: readonly Host[] = [],
   rows: Row[] = [],
 ): Turns {
   const { runs, warmUp: count, warmUpSeconds: seconds } = sizes;
-  const variant = { label: "", nodes, set: session.set, delay: network.delayMs };
+  const variant = { label: "", nodes, down, set: session.set, delay: network.delayMs };
   const floods = outsideFloods(sizes);
   // On a fast link, a fixed number of lone commands takes a fraction of a second, which is too short to measure.
   if (sizes.seconds !== undefined) floods["one at a time"] = { batched: false, open: 1, seconds: sizes.seconds };
@@ -75,8 +81,17 @@ export function turnsOf(
     const name = `${networkName(network)}, ${workload.name}`;
     const use = { workload, network: { hosts, mbit: network.mbit, address: bridgeAddress } };
     const record = (figures: Observed, sending: string, run: number) =>
-      rows.push(...outsideRows(figures, workload, sending, run));
-    return floodEntrant({ name, variant, use, runs, floods, record }, session);
+      rows.push(...outsideRows(figures, workload, sending, run), ...(isBySize ? linkRows(figures, sending, run) : []));
+    const linkRows = ({ linkBytes, entryBytes }: Observed, x: string, run: number): Row[] => {
+      const same = { series: workload.name, xName: "sending", x, run };
+      const limit = (network.mbit * 1e6) / 8 / (entryBytes * (nodes - down - 1));
+      return [
+        { ...same, metric: busiestMetric, unit: "bytes", value: linkBytes },
+        ...(Number.isFinite(limit) ? [{ ...same, metric: limitMetric, unit: "commands/s", value: limit }] : []),
+      ];
+    };
+    const chosen = isBySize ? { singles: floods.singles } : floods;
+    return floodEntrant({ name, variant, use, runs, floods: chosen, record }, session);
   });
   return { entrants, runs, warmUp: (count ?? seconds) === undefined ? "steady" : { count, seconds } };
 }

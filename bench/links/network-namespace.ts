@@ -119,3 +119,9 @@ export function loopbackBytes(): number {
   // The first field counts received bytes; a loopback receives all that is sent.
   return Number(fields?.[0] ?? Number.NaN);
 }
+
+/** Bytes that the host of this process has sent over its link, packet headers included. */
+export function linkBytes(pid: number): number {
+  const fields = /^\s*eth0:\s*(.*)$/m.exec(readFileSync(`/proc/${pid}/net/dev`, "utf8"))?.[1]?.split(/\s+/);
+  return Number(fields?.[8] ?? Number.NaN);
+}

@@ -3,14 +3,15 @@
  *
  * Rule  the process on the host ends, with its nodes and files, when the connection closes or stays silent
  */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { type Endpoint, type Remote, wrap } from "comlink";
 import { tooOldNode } from "../../client/node-version.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { moduleFile, ownRoot } from "../harness/installation.ts";
-import { unlessAborted } from "../harness/unless-aborted.ts";
 import { type Copy, copiedRoot, installationCopies } from "./copied-files.ts";
 import type { HostCalls } from "./host-process.ts";
 import type { HostEntry } from "./hosts-file.ts";

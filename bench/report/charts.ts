@@ -1,16 +1,18 @@
 /** The pictures that benchmarks draw, as Vega-Lite specifications that contain their data. */
+
 import type { TopLevelSpec } from "vega-lite";
-import { commitText, coresText, placementOf, type Setup } from "../harness/setup.ts";
+import { commitText, coresText, type Setup } from "../harness/setup.ts";
 import type { Row, Summary } from "./series.ts";
+import type { Measurement } from "./traits.ts";
 
 /** `name` is the file's name without its extension. */
 export type Picture = {
   readonly name: string;
   readonly spec: TopLevelSpec;
-  /** Whether the caption covers the measurement or cluster of this name. By default it covers all. */
-  readonly shows?: (name: string) => boolean;
-  /** The caption's words for the measurement of this name. */
-  readonly labelOf?: (name: string) => string;
+  /** Whether the caption covers this measurement or cluster. By default it covers all. */
+  readonly shows?: (measurement: Measurement) => boolean;
+  /** The caption's words for a measurement. */
+  readonly labelOf?: (measurement: Measurement) => string;
 };
 
 type Axis = {
@@ -139,7 +141,7 @@ export function picture(
 export const whiskersText = "Whiskers span all runs.";
 
 export function machineLine(setup: Setup, isPlaced = true): string {
-  const place = isPlaced ? placementOf(setup) : `a machine with ${coresText(setup)}`;
+  const place = isPlaced ? setup.placed : `a machine with ${coresText(setup)}`;
   return sentence(
     `${place}: ${setup.cpu}, ${setup.commit === "unknown" ? `Juno ${setup.juno}, ` : ""}${commitText(setup)}`,
   );
@@ -232,10 +234,10 @@ export function samplePoints(rows: readonly Row[]): Point[] {
 
 function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, marks }: Panel): object {
   // The lines of a panel share one legend.
-  const hasLegend = marks.some(
-    ({ kind, points }) => kind === "line" && new Set(points.map(({ series }) => series)).size > 1,
-  );
-  const layer = marks.flatMap((mark) => layersOf(mark, x, y, hasLegend));
+  const lines = marks.flatMap(({ kind, points }) => (kind === "line" ? points : []));
+  const hasLegend = new Set(lines.map(({ series }) => series)).size > 1;
+  const legend = hasLegend ? { columns: lines.some(({ series }) => series.length > 24) ? 1 : 2 } : null;
+  const layer = marks.flatMap((mark) => layersOf(mark, x, y, legend));
   return {
     ...(title && {
       title: { text: title.includes("\n") ? title.split("\n") : title, fontSize: 13, anchor: "start", frame: "group" },
@@ -296,12 +298,11 @@ function valueLayer(points: readonly Point[], format: string, rows: object): obj
   };
 }
 
-function layersOf(mark: Mark, x: Axis, y: Axis, hasLegend: boolean): object[] {
+function layersOf(mark: Mark, x: Axis, y: Axis, legend: object | null): object[] {
   if (mark.kind === "dots") return dotLayers(mark.points, y);
   if (mark.kind === "ratios") return ratioLayers(mark.points, y);
   const data = { values: mark.points };
-  const columns = mark.points.some(({ series }) => series.length > 24) ? 1 : 2;
-  const color = { field: "series", type: "nominal", sort: null, legend: hasLegend ? { columns } : null };
+  const color = { field: "series", type: "nominal", sort: null, legend };
   if (mark.kind === "bar") {
     const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
     const spread = { y: named, x: encode("min", y), x2: { field: "max" } };

@@ -1,16 +1,18 @@
-/** A Markdown page with the medians of all run files in a folder, updated after each benchmark. */
+/** A Markdown page with the pictures and short tables of all runs in a folder, updated after each benchmark. */
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { placementOf, setupLine } from "../harness/setup.ts";
+import { setupLine } from "../harness/setup.ts";
 import { verdictLines } from "../sides/comparison-report.ts";
+import { headingOf } from "./charts.ts";
+import { markdownTable } from "./figure-blocks.ts";
 import { findingsOf } from "./findings.ts";
-import { shown } from "./result-table.ts";
+import { picturesOf, type Report, shownRun } from "./report.ts";
+import { resultTables } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
-import type { Summary } from "./series.ts";
 
 /** Benchmarks in the order of the page. */
-export const pageOrder: readonly string[] = [
+const pageOrder: readonly string[] = [
   "first",
   "throughput",
   "separate",
@@ -32,50 +34,38 @@ export const pageOrder: readonly string[] = [
   "peers",
   "check",
   "hosts",
+  "host-sizes",
   "cluster",
 ];
 
-/** Writes `figures.md` from the run files in the folder; returns its path. */
-export function writeFiguresPage(folder: string): string {
-  const files = pageOrder
-    .map((name) => join(folder, `${name}.json`))
-    .filter((path) => existsSync(path))
-    // Written by run-file.ts, here or in an earlier run.
-    .map((path) => JSON.parse(readFileSync(path, "utf8")) as RunFile);
-  const path = join(folder, "figures.md");
-  writeFileSync(path, renderFiguresPage(files));
-  return path;
+export function figuresPageIn(folder: string): string {
+  return join(folder, "figures.md");
 }
 
-export function renderFiguresPage(files: readonly RunFile[]): string {
-  const intro =
-    "Written by `juno bench`: medians, and the least and greatest of all runs. The run files in this folder have every single value.";
-  return ["# Figures", intro, ...files.map(section)].join("\n\n").concat("\n");
+/** Replaces the run's section, after its pictures are drawn. Those of other benchmarks stay. */
+export function updateFiguresPage(folder: string, file: RunFile, report: Report): void {
+  const path = figuresPageIn(folder);
+  const earlier = existsSync(path) ? readFileSync(path, "utf8").split(/^(?=## )/m) : [];
+  const sectionOf = (name: string): string | undefined =>
+    name === file.benchmark ? section(folder, file, report) : earlier.find((text) => text.startsWith(`## ${name}\n`));
+  const sections = pageOrder.map((name) => sectionOf(name)?.trimEnd()).filter((text) => text !== undefined);
+  const intro = "Written by `juno bench`. The run files have every single value, as JSON and CSV.";
+  writeFileSync(path, `${["# Figures", intro, ...sections].join("\n\n")}\n`);
 }
 
-function section(file: RunFile): string {
-  const { benchmark, setup, settings, summary, notes, errors } = file;
+function section(folder: string, file: RunFile, report: Report): string {
+  const { benchmark, setup, settings, notes, errors } = file;
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(", ")}`);
-  const facts = [
-    `${setup.startedAt.slice(0, 10)}; ${setupLine(setup)}; load before ${setup.load}; ${placementOf(setup)}.`,
-    `Settings: ${asked.join("; ")}.`,
-  ];
-  const warnings = errors.map((error) => `**Incomplete: ${error}**`);
+  const drawn = picturesOf(file, report.pictures).filter(({ name }) => existsSync(join(folder, `${name}.svg`)));
   return [
     `## ${benchmark}`,
-    ...warnings,
-    facts.join("\n"),
-    table(summary),
+    ...errors.map((error) => `**Incomplete: ${error}**`),
+    ...drawn.map((picture) => `![${headingOf(picture).question}](${picture.name}.svg)`),
+    ...resultTables(shownRun(file, report), report.headline).map(markdownTable),
     ...verdictLines(file),
     ...findingsOf(file),
     ...notes.map((note) => `Note: ${note}`),
+    `${setup.startedAt.slice(0, 10)}; ${setupLine(setup)}; load before ${setup.load}; ${setup.placed}.`,
+    `Settings: ${asked.join("; ")}.`,
   ].join("\n\n");
-}
-
-function table(summary: readonly Summary[]): string {
-  const lines = summary.map(({ metric, series, xName, x, unit, median, min, max }) => {
-    const what = [series, xName === "" ? "" : `${xName} ${x}`].filter((part) => part !== "").join(", ");
-    return `| ${metric} | ${what} | ${shown(median)} | ${shown(min)} to ${shown(max)} | ${unit} |`;
-  });
-  return ["| what | of | median | spread | unit |", "|---|---|---|---|---|", ...lines].join("\n");
 }

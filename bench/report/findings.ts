@@ -1,4 +1,6 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
+
+import { isDeepStrictEqual } from "node:util";
 import { longFloodText } from "../harness/flood-length.ts";
 import type { ClusterRecord, Observation, Usage } from "../harness/journal.ts";
 import { inMemoryMark } from "../harness/storage.ts";
@@ -6,7 +8,8 @@ import { at } from "../harness/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
 import { refusalLine } from "./refusal-report.ts";
 import type { RunFile } from "./run-file.ts";
-import { labelled, spreadOf } from "./series.ts";
+import { spreadOf } from "./series.ts";
+import { type Measurement, variantLabel, withoutSwept } from "./traits.ts";
 import { findWorkBound } from "./work-bounds.ts";
 
 /** A closed loop leaves short gaps, so a resource that limits it is not busy all the time. */
@@ -163,7 +166,7 @@ export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] 
       long: `Still drifting${where(drifting)}: the cost of a command kept rising or falling, by over ${100 * driftMax} % in all.`,
     });
   const withoutGateway = observations.filter(
-    ({ name, isGatewayDeducted }) => isGatewayDeducted || !/(^|, )gateway( with keys)?$/.test(name),
+    ({ traits, isGatewayDeducted }) => isGatewayDeducted || (traits?.via ?? "library") === "library",
   );
   // A minority of disturbed runs cannot move a flood's median outside the range of the others. Steady rates share one name, so each counts.
   const disturbed = [...floods.values()].filter(
@@ -223,9 +226,7 @@ const resourceNames = {
   roundTrips: { short: "round trips or the gateway", long: "round trips or the gateway" },
 } as const;
 
-export type Limit = {
-  /** Of the measurement. */
-  readonly name: string;
+export type Limit = Measurement & {
   readonly resource: keyof typeof resourceNames;
   /** From 0 to 1. */
   readonly share: number;
@@ -247,17 +248,17 @@ export function limitsOf(file: RunFile): Limit[] {
   const isLinux = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
   return limited.map((runs) => {
     const limit = findLimit(runs, limited, isLinux || runs.every(({ omitsWaits }) => omitsWaits));
-    return { name: runs[0]?.name ?? "", ...limit, ...resourceNames[limit.resource] };
+    const { name, traits } = at(runs, 0);
+    return { name, ...(traits && { traits }), ...limit, ...resourceNames[limit.resource] };
   });
 }
 
 /** The floods before different faults have the same load, so they share a name, and get one verdict. */
-function observationsByLoad({ conditions, settings }: RunFile): Observation[] {
-  const faults = [settings.fault ?? []].flat();
-  return (conditions?.observations ?? []).map((observation) => ({
-    ...observation,
-    name: labelled(...observation.name.split(", ").filter((part) => !faults.includes(part))),
-  }));
+function observationsByLoad({ conditions }: RunFile): Observation[] {
+  return (conditions?.observations ?? []).map((observation) => {
+    const { fault, ...traits } = observation.traits ?? {};
+    return fault === undefined ? observation : { ...observation, name: variantLabel(traits), traits };
+  });
 }
 
 /** Nodes are not observed under a fault, since a faulty one may not answer. */
@@ -279,13 +280,13 @@ function limitLines(file: RunFile): string[] {
 }
 
 /** For a caption: the most frequent limit, and the exceptions by name if they fit in the line. Empty if nothing was observed. */
-export function limitLine(file: RunFile, labelOf: (name: string) => string = (name) => name): string {
+export function limitLine(file: RunFile, labelOf = ({ name }: Measurement): string => name): string {
   const limits = limitsOf(file);
   const groups = [...Map.groupBy(limits, ({ long }) => long)].sort(([, a], [, b]) => b.length - a.length);
   const lines = limitLines(file);
   if (lines.length <= 1) return lines.join("");
   const named = groups.map(([resource, all], i) =>
-    i === 0 ? resource : `With ${all.map(({ name }) => labelOf(name)).join(" or ")}, the limit is ${resource}`,
+    i === 0 ? resource : `With ${all.map(labelOf).join(" or ")}, the limit is ${resource}`,
   );
   const line = `${limitedBy(file)} ${named.join(". ")}.`;
   if (line.length <= lineCharactersMax) return line;
@@ -297,14 +298,15 @@ export function limitLine(file: RunFile, labelOf: (name: string) => string = (na
 
 /** Small batches keep the cores busy with votes. A sweep shows that: with more messages in flight, a command costs less than half. */
 function isCheaperWithMore(runs: readonly Observation[], all: readonly (readonly Observation[])[]): boolean {
-  const variantOf = (group: readonly Observation[]): { rest: string; open: number; cost: number } => {
-    const name = group[0]?.name ?? "";
-    const flag = /\bopen=(\d+)/;
+  const loadOf = (group: readonly Observation[]): { rest: object; open: number; cost: number } => {
+    const { traits = {} } = at(group, 0);
     const cost = spreadOf(group.map((run) => run.cpuUsPerCommand)).median;
-    return { rest: name.replace(flag, ""), open: Number(flag.exec(name)?.[1]), cost };
+    return { rest: withoutSwept(traits, "open"), open: Number(traits.swept?.open), cost };
   };
-  const own = variantOf(runs);
-  return all.map(variantOf).some(({ rest, open, cost }) => rest === own.rest && open > own.open && cost < own.cost / 2);
+  const own = loadOf(runs);
+  return all
+    .map(loadOf)
+    .some(({ rest, open, cost }) => open > own.open && cost < own.cost / 2 && isDeepStrictEqual(rest, own.rest));
 }
 
 /** By the median use of each resource. */
@@ -322,7 +324,7 @@ function findLimit(
     relays: median("relays"),
     link: median("link"),
   };
-  const { name = "", threadName, load } = runs.at(-1) ?? {};
+  const { traits, threadName, load } = runs.at(-1) ?? {};
   const subjects: Record<keyof Usage, string> = {
     cores: "they were",
     generator: "its thread was",
@@ -339,7 +341,7 @@ function findLimit(
   if (limit === undefined && omitsWaits && threadName === "actors" && withSyncs >= fullShare)
     return { resource: "thread", subject: "with its syncs, actors was", share: withSyncs };
   // If that thread shares one core with all others, the core is idle only during its syncs.
-  const isOneCore = /\bcores=1$/.test(name);
+  const isOneCore = traits?.cores === 1;
   if (limit === undefined && isOneCore && threadName === "actors" && usage.cores + usage.disk >= fullShare)
     return { resource: "core", subject: "with the waits for syncs, it was", share: usage.cores + usage.disk };
   if (limit !== undefined) return { resource: limit, subject: subjects[limit], share: usage[limit] };

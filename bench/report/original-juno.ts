@@ -17,6 +17,7 @@ export const originalSetup = "2016, four cores, no disk, timed at its leader";
 export const originalThroughput: readonly Summary[] = (["client", "leader"] as const).flatMap((batcher) =>
   table.map(({ nodes, [batcher]: rate }) => ({
     series: `original Juno, ${batcher} batching`,
+    traits: { batching: batcher },
     xName: "nodes",
     x: nodes,
     metric: "throughput",

@@ -1,5 +1,6 @@
 /** Renders a run's medians and spreads as a text table. */
 
+import { showTable } from "../../cli/text-table.ts";
 import { isRefusalFigure } from "../harness/refusals.ts";
 import { setupLine } from "../harness/setup.ts";
 import { isRegionFigure, regionTables } from "../regions/region-report.ts";
@@ -38,16 +39,38 @@ export function shownWithSpread(one: Summary | undefined): string {
   return min === max ? `${median}` : `${median} (${min} to ${max})`;
 }
 
+/** The headline's figures, and those of regions and refusals. */
+function figureTables(file: RunFile, headline: Headline): string[][] {
+  const summary = file.summary.filter((figure) => !isRegionFigure(figure, file.settings) && !isRefusalFigure(figure));
+  return [
+    ...(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
+    ...regionTables(file, shownWithSpread),
+    ...refusalTable(file.summary, shownWithSpread),
+  ];
+}
+
+/** The tables that `renderResult` shows. */
+export function resultTables(file: RunFile, headline: Headline): Table[] {
+  return splitTables([...figureTables(file, headline), ...comparisonTables(file, shown)]).filter(
+    ({ length }) => length > 0,
+  );
+}
+
+type Table = readonly (readonly string[])[];
+
+/** An empty line ends a table. */
+function splitTables(lines: Table): Table[] {
+  const end = lines.findIndex(({ length }) => length === 0);
+  return end < 0 ? [lines] : [lines.slice(0, end), ...splitTables(lines.slice(end + 1))];
+}
+
 /** Renders the headline's figures, the notes, and the setup. */
 export function renderResult(file: RunFile, headline: Headline): string {
   const { setup, settings, notes, errors } = file;
-  const summary = file.summary.filter((figure) => !isRegionFigure(figure, settings) && !isRefusalFigure(figure));
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   return [
     ...storyLines(file),
-    ...renderTable(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
-    ...renderTable(regionTables(file, shownWithSpread)),
-    ...renderTable(refusalTable(file.summary, shownWithSpread)),
+    ...renderTable(figureTables(file, headline)),
     ...findingsOf(file),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),
@@ -76,19 +99,12 @@ function storyLines({ conditions }: RunFile): string[] {
 }
 
 /** Aligns columns: the first and the last to the left, the others to the right. */
-export function renderTable(lines: readonly (readonly string[])[]): string[] {
-  const end = lines.findIndex(({ length }) => length === 0);
-  if (end >= 0) return [...renderTable(lines.slice(0, end)), "", ...renderTable(lines.slice(end + 1))];
-  const widths = (lines[0] ?? []).map((_, column) => Math.max(...lines.map((line) => line[column]?.length ?? 0)));
-  return lines.map((line) =>
-    line
-      .map((text, column) => {
-        const left = column === 0 || column === line.length - 1;
-        return left ? text.padEnd(widths[column] ?? 0) : text.padStart(widths[column] ?? 0);
-      })
-      .join("  ")
-      .trimEnd(),
-  );
+export function renderTable(lines: Table): string[] {
+  const texts = splitTables(lines).map((table) => {
+    const inner = [...(table[0] ?? []).keys()].slice(1, -1);
+    return showTable(table, inner, Number.POSITIVE_INFINITY);
+  });
+  return texts.join("\n").split("\n").slice(0, -1);
 }
 
 /** The name of a figure: metric, series and x. */

@@ -2,6 +2,7 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { csvOf } from "../../gateway/csv.ts";
 import type { Conditions } from "../harness/journal.ts";
 import type { Refusals } from "../harness/refusals.ts";
 import type { Setup } from "../harness/setup.ts";
@@ -85,7 +86,7 @@ const setupColumns: readonly Fact[] = [
   "packages",
 ];
 
-/** CSV by RFC 4180 with a header; the setup is in each line, so that files can be concatenated. */
+/** CSV with a header; the setup is in each line, so that files can be concatenated. */
 export function renderCsv(
   rows: readonly Row[],
   setup: Setup,
@@ -96,9 +97,7 @@ export function renderCsv(
   const asked =
     settings === undefined ? {} : { workload: String(settings.workload ?? ""), settings: JSON.stringify(settings) };
   const lines = rows.map((row) => [...columns.map((column) => row[column]), ...values, ...Object.values(asked)]);
-  return [[...columns, ...facts, ...Object.keys(asked)], ...lines]
-    .map((line) => `${line.map(csvField).join(",")}\r\n`)
-    .join("");
+  return csvOf([[...columns, ...facts, ...Object.keys(asked)], ...lines], false);
 }
 
 function factText(fact: Setup[Fact]): string | number | boolean {
@@ -106,10 +105,4 @@ function factText(fact: Setup[Fact]): string | number | boolean {
   return Object.entries(fact)
     .map(([name, version]) => `${name} ${version}`)
     .join(" ");
-}
-
-/** Quotes a field if it needs quotes, and keeps a spreadsheet from running a text as a formula. */
-export function csvField(value: number | string | boolean): string {
-  const text = typeof value === "string" ? value.replace(/^[=+\-@\t\r]/, "'$&") : String(value);
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

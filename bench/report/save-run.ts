@@ -5,20 +5,18 @@ import { commandLine } from "../../config/juno-command.ts";
 import { readRun } from "../compare.ts";
 import { installCommand, isInstalled } from "../harness/installation.ts";
 import type { Journal } from "../harness/journal.ts";
-import { regionPictures } from "../regions/region-report.ts";
-import { comparisonPictures } from "../sides/comparison-report.ts";
 import { annotated, headingOf, type Picture } from "./charts.ts";
-import { writeFiguresPage } from "./figures-page.ts";
+import { figuresPageIn, updateFiguresPage } from "./figures-page.ts";
 import { conditionsLine, limitLine, warningsOf } from "./findings.ts";
-import { refusalLine, refusalPictures } from "./refusal-report.ts";
+import { refusalLine } from "./refusal-report.ts";
+import { picturesOf, type Report } from "./report.ts";
 import { type RunFile, writeRunFile } from "./run-file.ts";
 import { publishedFolder, publishedPictures } from "./write-pages.ts";
 
-type Pictures = (file: RunFile) => readonly Picture[];
 type Say = (line: string) => void;
 
 /** `written` has the files of this run's previous save, which the next one replaces. */
-export type Destination = { readonly folder: string; readonly pictures: Pictures; written: readonly string[] };
+export type Destination = { readonly folder: string; readonly report: Report; written: readonly string[] };
 
 /** The package does not depend on them: they are larger than all that a node needs, and take half a second to load. */
 const drawingPackages: readonly string[] = ["vega", "vega-lite", "@resvg/resvg-js", "dejavu-fonts-ttf"];
@@ -41,7 +39,10 @@ export async function saveRun(destination: Destination, file: RunFile, logs: Jou
   const written = writeRunFile(folder, file);
   say(`All figures: ${written[0]}`);
   if (logs.length > 0) written.push(writeLogs(folder, file.benchmark, logs));
-  written.push(writeFiguresPage(folder), ...(await drawAll(folder, destination.pictures, file, say)));
+  written.push(...(await drawAll(folder, destination.report.pictures, file, say)));
+  updateFiguresPage(folder, file, destination.report);
+  written.push(figuresPageIn(folder));
+  say(`Page: ${figuresPageIn(folder)}`);
   for (const path of destination.written) if (!written.includes(path)) rmSync(path, { force: true });
   destination.written = written;
   const aside = join(destination.folder, asideName);
@@ -67,13 +68,12 @@ export function captionWarningsOf(file: RunFile): string[] {
 
 function shownBy({ shows }: Picture, file: RunFile): RunFile {
   if (shows === undefined || file.conditions === undefined) return file;
-  const isShown = ({ name }: { readonly name: string }): boolean => shows(name);
   const { clusters, warmUps, observations, parts = [] } = file.conditions;
   const conditions = {
-    clusters: clusters.filter(isShown),
-    warmUps: warmUps.filter(isShown),
-    observations: observations.filter(isShown),
-    parts: parts.filter(isShown),
+    clusters: clusters.filter(shows),
+    warmUps: warmUps.filter(shows),
+    observations: observations.filter(shows),
+    parts: parts.filter(shows),
   };
   return { ...file, conditions };
 }
@@ -89,16 +89,13 @@ export function captioned(picture: Picture, file: RunFile): Picture {
 /** Draws a run's pictures with its caption; returns their paths. */
 export function drawAll(
   folder: string,
-  pictures: Pictures,
+  pictures: Report["pictures"],
   file: RunFile,
   say: Say = () => undefined,
 ): Promise<string[]> {
-  const wanted = [
-    ...pictures(file),
-    ...regionPictures(file),
-    ...refusalPictures(file),
-    ...comparisonPictures(file),
-  ].filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
+  const wanted = picturesOf(file, pictures).filter(
+    ({ name }) => folder !== publishedFolder || name in publishedPictures,
+  );
   return drawPictures(
     folder,
     wanted.map((picture) => captioned(picture, file)),

@@ -1,7 +1,9 @@
 /** Figures of a benchmark: one row for each measured value, and summaries over several runs. */
+import type { WithTraits } from "./traits.ts";
 
 /** One measured value; `x` is the parameter that was varied. Rows with equal metric, series and x are runs of the same measurement. */
-export type Row = {
+export type Row = WithTraits & {
+  /** The label of its traits. */
   readonly series: string;
   /** Name of the varied parameter, with its unit if any: `nodes`, `time (ms)`. */
   readonly xName: string;
@@ -42,9 +44,9 @@ export function summarize(rows: readonly Row[]): Summary[] {
   const summaries = [...groups.values()].flatMap((group): Summary[] => {
     const [first] = group;
     if (first === undefined) return [];
-    const { series, xName, x, metric, unit } = first;
+    const { series, xName, x, metric, unit, traits } = first;
     const { median, min, max } = spreadOf(group.map(({ value }) => value));
-    return [{ series, xName, x, metric, unit, median, min, max, runs: group.length }];
+    return [{ series, xName, x, metric, unit, median, min, max, runs: group.length, ...(traits && { traits }) }];
   });
   const order = firstPlaces(summaries);
   return summaries.sort((a, b) => (order.get(lineOf(a)) ?? 0) - (order.get(lineOf(b)) ?? 0) || compareX(a.x, b.x));
@@ -76,9 +78,4 @@ function lineOf({ metric, series }: Summary): string {
 /** Sorts numbers, since rows of a shuffled run come in any order; words keep theirs. */
 function compareX(a: number | string, b: number | string): number {
   return typeof a === "number" && typeof b === "number" ? a - b : 0;
-}
-
-/** Names a variant such as `open=4096` as tables and pictures do. */
-export function variantTitle(variant: string): string {
-  return variant.replace(/^open=(\d+)$/, (_, open) => `${Number(open).toLocaleString("en")} in flight`);
 }

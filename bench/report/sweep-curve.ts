@@ -1,7 +1,9 @@
-/** Turns a sweep over numbers into curves. Run files name its variants in their series, as in `open=16, delay=20`. */
+/** Turns a sweep over numbers into curves. */
+
 import type { Panel } from "./charts.ts";
 import type { RunFile } from "./run-file.ts";
-import { labelled, type Summary } from "./series.ts";
+import type { Summary } from "./series.ts";
+import { type Traits, variantLabel, withoutSwept } from "./traits.ts";
 
 export type Curve = { readonly x: Panel["x"]; readonly summary: readonly Summary[] };
 
@@ -17,25 +19,20 @@ const logFactor = 32;
 /** A label such as 60,000 needs this share of an axis. */
 const labelShare = 0.13;
 
-/** Moves the swept number with the most values from the series to x; undefined if no number was swept. */
-export function sweepCurve({ settings, summary }: RunFile): Curve | undefined {
-  const flags = Object.entries(settings).map(([name, values]) => `${name}=${values}`);
-  const lists = [...flags, ...[settings.set ?? []].flat().map(String)].filter((text) =>
-    /^[\w.]+=[\d.]+(,[\d.]+)+$/.test(text),
-  );
-  const names = lists
-    .sort((a, b) => b.split(",").length - a.split(",").length)
-    .map((text) => text.replace(/^consensus\.|=.*/g, ""));
-  const partOf = (series: string, key: string): string | undefined =>
-    series.split(", ").findLast((part) => part.startsWith(`${key}=`));
-  const numberOf = (series: string, key: string): number => Number(partOf(series, key)?.split("=")[1]);
-  const name = names.find((key) => summary.every(({ series }) => Number.isFinite(numberOf(series, key))));
+/** Moves the swept number with the most values from the series to x; undefined if no number was swept. `labelOf` names the curves. */
+export function sweepCurve(
+  { summary }: RunFile,
+  labelOf: (traits: Traits) => string = variantLabel,
+): Curve | undefined {
+  const numbersOf = (key: string): number[] => summary.map(({ traits }) => Number(traits?.swept?.[key]));
+  const [name] = Object.keys(summary[0]?.traits?.swept ?? {})
+    .filter((key) => numbersOf(key).every(Number.isFinite))
+    .sort((a, b) => new Set(numbersOf(b)).size - new Set(numbersOf(a)).size);
   if (name === undefined) return undefined;
-  const moved = summary.map((figure) => ({
-    ...figure,
-    x: numberOf(figure.series, name),
-    series: labelled(...figure.series.split(", ").filter((part) => part !== partOf(figure.series, name))),
-  }));
+  const moved = summary.map(({ traits = {}, ...figure }) => {
+    const rest = withoutSwept(traits, name);
+    return { ...figure, x: Number(traits.swept?.[name]), series: labelOf(rest), traits: rest };
+  });
   const values = [...new Set(moved.map(({ x }) => x))].sort((a, b) => a - b);
   return { x: { title: titles[name] ?? name, values, scale: scaleOf(values) }, summary: moved };
 }

@@ -9,17 +9,17 @@
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
-import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
+import { partNames, publishedParts } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { commitText, coresText, type Setup } from "../harness/setup.ts";
 import { at, runsTitle, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
-import { originalThroughput } from "./original-juno.ts";
-import { refusalTable } from "./refusal-report.ts";
+import { withTraits } from "./old-labels.ts";
 import { shown, shownWithSpread } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
-import { ofMetric, type Summary, variantTitle } from "./series.ts";
+import { ofMetric, type Summary } from "./series.ts";
+import { type Traits, variantTitle } from "./traits.ts";
 
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
@@ -30,6 +30,7 @@ export const pages: readonly string[] = ["README.md", "docs/performance.md"].map
 export const publishedPictures: Readonly<Record<string, string>> = {
   peers: "How does Juno compare with systems that tolerate only crashes?",
   hosts: "How much do slow links cost?",
+  "host-sizes": "Throughput by cluster size, with a link for each node",
   spread: "How much do more cores help one node?",
   "spread-speed-up": "Speed-up of a node and the pool",
   "spread-threads": "Which thread limits a node?",
@@ -63,30 +64,9 @@ const captions: Readonly<Record<string, string>> = {
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
-  spread: { validator: validatorRates },
-  hosts: { elections, rates: (file) => hostRates(withoutLoneCommands(file)) },
+  hosts: { elections },
   latency: { rates: latencyByRate },
-  flood: {
-    loads: (file) =>
-      variantTable(
-        withoutLoneCommands(file),
-        "load",
-        /^(throughput|batch size|latency p50|CPU of all|greatest memory)/,
-      ),
-  },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
-  faults: {
-    shares: (file) => variantTable(file, "fault", /^(share|time until the leader|longest wait of the censored)/),
-  },
-  separate: { original: nextToOriginal },
-  smallbank: {
-    rates: ({ summary }) =>
-      markdownTable(
-        refusalTable(summary, shownWithSpread)
-          .slice(1)
-          .map((line) => line.slice(0, -1)),
-      ),
-  },
   peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
 
@@ -129,7 +109,7 @@ export function writeBlock(run: string, blocks: string, folder: string = publish
 function readRun(run: string, folder: string): RunFile | undefined {
   const path = join(folder, `${run}.json`);
   // Written by run-file.ts.
-  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
+  return existsSync(path) ? withTraits(JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
 }
 
 function blockOf(file: RunFile, block: string, folder: string): string {
@@ -227,45 +207,37 @@ function warningsOn({ settings, errors }: Pick<RunFile, "settings" | "errors">):
 /** Links for a page in docs/. */
 function pictures(run: string, folder: string): string {
   return Object.entries(publishedPictures)
-    .filter(([name]) => name.split("-")[0] === run && existsSync(join(folder, `${name}.svg`)))
+    .filter(([name]) => [name, name.split("-")[0]].includes(run) && existsSync(join(folder, `${name}.svg`)))
     .map(([name, question]) => `![${question}](benchmarks/${name}.svg)`)
     .join("\n");
 }
 
-/** Three benchmarks send one command at a time. The page gives that load's rate once, in the comparison with other systems. */
-function withoutLoneCommands(file: RunFile): RunFile {
-  return {
-    ...file,
-    summary: file.summary.filter(({ series }) => series !== "open=1" && !series.endsWith("one at a time")),
-  };
-}
-
-function validatorRates({ summary }: RunFile): string {
-  const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith("one validator"));
-  return rates.length === 0 ? "" : metricTable(rates);
-}
-
 /** The README's rows: the standard load, the load that suits Juno best, and latency at the lowest steady rate. */
 function peerHeadline({ summary, settings, setup: machine, errors }: RunFile): string {
-  const chosen = [
-    { metric: "rate", load: /^std\/money, (\d+ clients)$/, title: "`std/money` transfers a second, $1" },
-    { metric: "rate", load: /^demo, one client, (.+ in flight)$/, title: "demo transfers a second, one client, $1" },
-    {
-      metric: "latency p50",
-      load: /^std\/money, (\d+ clients).* (\d+)\/s$/,
-      title: "median latency in ms, $2 `std/money` transfers a second, $1",
-    },
-  ];
-  const systems = [...new Set(ofMetric(summary, "rate").map(({ series }) => series))];
-  const lines = chosen.map(({ metric, load, title }) => {
-    const figures = ofMetric(summary, metric).filter(({ x }) => load.test(String(x)));
+  const rates = ofMetric(summary, "rate");
+  const systems = [...new Set(rates.map(({ series }) => series))];
+  const lineOf = (figures: readonly Summary[], titleOf: (traits: Traits) => string): string[][] => {
+    const traits = figures[0]?.traits;
     const cells = systems.map((system) => figures.find(({ series }) => series === system));
-    return [
-      String(figures[0]?.x ?? "").replace(load, title),
-      ...cells.map((cell) => (cell ? shown(cell.median) : "-")),
-    ];
-  });
-  const table = markdownTable([["", ...systems.map(systemTitle)], ...lines.filter(([title]) => title !== "")]);
+    return traits === undefined ? [] : [[titleOf(traits), ...cells.map((cell) => (cell ? shown(cell.median) : "-"))]];
+  };
+  const table = markdownTable([
+    ["", ...systems.map(systemTitle)],
+    ...lineOf(
+      rates.filter(({ traits }) => traits?.workload === "money" && traits.rate === undefined),
+      ({ clients }) => `\`std/money\` transfers a second, ${clients} clients`,
+    ),
+    ...lineOf(
+      rates.filter(({ traits }) => traits?.inFlight !== undefined),
+      ({ inFlight }) => `demo transfers a second, one client, ${inFlight} requests in flight`,
+    ),
+    ...lineOf(
+      ofMetric(summary, "latency p50").filter(
+        ({ traits }) => traits?.workload === "money" && traits.rate !== undefined,
+      ),
+      ({ rate, clients }) => `median latency in ms, ${rate} \`std/money\` transfers a second, ${clients} clients`,
+    ),
+  ]);
   const runs = runsTitle({ ...settings, seconds: settings.headlineSeconds ?? settings.seconds ?? 0 });
   return `${table}\n\n${[`These are medians of ${runs}.`, origin(machine), ...warningsOn({ settings, errors })].join(" ")}`;
 }
@@ -277,7 +249,7 @@ function systemTitle(system: string): string {
 /** Each system's rate, with the range of its runs. */
 function peerRates(file: RunFile): string {
   const { summary } = file;
-  const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
+  const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
   const systems = [...new Set(rates.map(({ series }) => series))];
   const cell = (load: Summary["x"], system: string): string =>
     shownWithSpread(rates.find(({ x, series }) => x === load && series === system));
@@ -295,7 +267,7 @@ function peerRates(file: RunFile): string {
 /** Each system's median and p99 at the steady rates. */
 function peerLatencies({ summary }: RunFile): string {
   const [medians, tails] = ["latency p50", "latency p99"].map((metric) =>
-    ofMetric(summary, metric).filter(({ x }) => String(x).includes(steadyMark)),
+    ofMetric(summary, metric).filter(({ traits }) => traits?.rate !== undefined),
   );
   if (medians?.[0] === undefined) return "This run has no steady rates.";
   const systems = [...new Set(medians.map(({ series }) => series))];
@@ -314,18 +286,11 @@ function limitCell(file: RunFile, measurement: string): string {
   return limitsOf(file).find(({ name }) => name === measurement)?.short ?? "-";
 }
 
-function hostRates(file: RunFile): string {
-  const rates = ofMetric(file.summary, "rate");
-  const lines = [...Map.groupBy(rates, ({ x }) => String(x))].map(([links, figures]) => [
-    links,
-    ...figures.map((rate) => `${shownWithSpread(rate)}; ${limitCell(file, `${links}, ${rate.series}`)}`),
-  ]);
-  return markdownTable([["commands/s; limit", ...new Set(rates.map(({ series }) => series))], ...lines]);
-}
-
 /** The run file has further percentiles. */
 function latencyByRate({ summary }: RunFile): string {
-  const latencies = ofMetric(summary, "latency").filter(({ series }) => /\bp(50|99)$/.test(series));
+  const latencies = ofMetric(summary, "latency").filter(
+    ({ traits }) => traits?.percentile === 50 || traits?.percentile === 99,
+  );
   const lines = ofMetric(summary, "answered").map(({ x, median }) => {
     const isSaturated = ofMetric(summary, "saturated").some((figure) => figure.x === x && figure.median >= 0.5);
     return [
@@ -352,20 +317,15 @@ function elections({ summary }: RunFile): string {
     handOvers.length === 0
       ? ""
       : ` The leader changed by planned hand-overs at ${handOvers.map(({ x }) => x).join("; ")}.`;
-  return `None of the floods in this table caused an election.${planned}`;
-}
-
-function nextToOriginal({ summary }: RunFile): string {
-  const figures = [...ofMetric(summary, "throughput"), ...originalThroughput];
-  return metricTable(figures.toSorted((a, b) => Number(a.x) - Number(b.x)));
+  return `None of these floods caused an election.${planned}`;
 }
 
 /** A line for each variant, and a column for each of these metrics. */
 function variantTable({ summary }: RunFile, heading: string, metrics: RegExp): string {
   const figures = summary.filter(({ metric }) => metrics.test(metric));
   const columns = [...Map.groupBy(figures, ({ metric, unit }) => (unit === "times" ? metric : `${metric} (${unit})`))];
-  const lines = [...new Set(figures.map(({ series }) => series))].map((variant) => [
-    variantTitle(variant) || "default",
+  const lines = [...new Map(figures.map(({ series, traits }) => [series, traits]))].map(([variant, traits]) => [
+    variantTitle({ name: variant, traits }) || "default",
     ...columns.map(([, column]) => shownWithSpread(column.find(({ series }) => series === variant))),
   ]);
   return markdownTable([[heading, ...columns.map(([title]) => title)], ...lines]);

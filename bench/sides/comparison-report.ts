@@ -20,12 +20,12 @@ export function comparisonTables({ comparison }: RunFile, shown: (value: number)
 }
 
 /** Empty for a run without two sides. */
-export function verdictLines({ comparison }: RunFile): string[] {
+export function verdictLines({ comparison, settings }: RunFile): string[] {
   if (comparison === undefined) return [];
   const verdicts = comparison.loads.map((load) => verdictLine(load, comparison));
   const tooFew = `Verdict: cannot tell from fewer than ${runsMin} runs. --runs ${pairRuns} might tell.`;
   return [
-    ...checkoutLines(comparison),
+    ...checkoutLines(comparison, settings),
     ...leaderWarnings(comparison).map((warning) => `Warning: ${warning}`),
     ...(verdicts.length > 0 ? [methodText(comparison), ...verdicts] : [tooFew]),
   ];
@@ -36,9 +36,10 @@ function nameOf({ label }: { readonly label: string }): string {
   return label.replace(/^other /, "the other ");
 }
 
-function checkoutLines({ sides }: Comparison): string[] {
+function checkoutLines({ sides }: Comparison, { otherClient }: RunFile["settings"]): string[] {
   const texts = sides.map((side) => side.revision && `${nameOf(side)} is ${commitText(side.revision)}`);
-  return texts.includes(undefined) ? [] : [`Sides: ${texts.join("; ")}. Both share this checkout's client.`];
+  const clients = otherClient ? "Each runs its own client." : "Both share this checkout's client.";
+  return texts.includes(undefined) ? [] : [`Sides: ${texts.join("; ")}. ${clients}`];
 }
 
 function leaderWarnings({ loads }: Comparison): string[] {
@@ -118,7 +119,7 @@ export function comparisonPictures({ benchmark, setup, settings, comparison }: R
     load: loadTitle(settings),
     whiskers: `Whiskers are ${confidence} intervals.`,
     warnings: leaderWarnings(comparison),
-    note: checkoutLines(comparison).join(" "),
+    note: checkoutLines(comparison, settings).join(" "),
   };
   return [picture(`${benchmark}-ratio`, setup, heading, panels, 1)];
 }

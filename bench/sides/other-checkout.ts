@@ -2,26 +2,30 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "smol-toml";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { nodeKeys } from "../../config/settings/node-keys.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import type { SweepFlags } from "../harness/flags.ts";
-import { junoEntry } from "../harness/installation.ts";
+import { junoEntry, moduleFile } from "../harness/installation.ts";
 import { tunedSections } from "../harness/node-settings.ts";
 import { type Revision, revisionOf } from "../harness/setup.ts";
 
-/** The first versions that know the newest rules, and that let nodes share a process. */
+/** The first versions that run today's workloads, and that let nodes share a process. */
 const oldestVersions = { "--against": "0.7", "--processes": "0.9" };
 
-export const sharedNote =
-  "both sides share this checkout's client, the workload's modules and Node.js, so a change in those does not show.";
+export function sharedNote({ otherClient }: Pick<SweepFlags, "otherClient">): string {
+  const client = otherClient ? "encoding of calls" : "client";
+  return `both sides share this checkout's ${client}, the workload's modules and Node.js, so a change in those does not show.`;
+}
 
 /** For a run from the installed package. */
 export const packageNote =
   "this side is the bundled package, and the other runs its sources, which can differ in speed and memory.";
 
-export function requireCheckout(checkout: string): void {
+function requireCheckout(checkout: string): void {
   const lacks = ["client/client.ts", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
   if (lacks !== undefined)
     throw new Error(
@@ -36,9 +40,14 @@ export function otherRevisionOf({
   against,
   hosts,
   processes,
-}: Pick<SweepFlags, "against" | "hosts" | "processes">): Revision | undefined {
+  otherClient,
+  generators = 1,
+}: Pick<SweepFlags, "against" | "generators" | "otherClient" | "hosts" | "processes">): Revision | undefined {
+  if (otherClient && against === undefined) throw new Error("--other-client needs --against CHECKOUT");
   if (against === undefined) return undefined;
   if (hosts !== undefined) throw new Error("hosts get only this checkout's code; leave out --against or --hosts");
+  if (otherClient && generators > 1)
+    throw new Error("further generators load only this checkout's client; leave out --generators or --other-client");
   const checkout = resolve(against);
   requireCheckout(checkout);
   // Unlike --version, a verb's help loads the packages.
@@ -49,13 +58,20 @@ export function otherRevisionOf({
     const reason = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr.trim().split("\n")[0];
     throw new Error(`juno does not start in ${checkout} (${reason}). If packages are missing, run npm ci there`);
   }
-  const version = String(JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")).version);
-  const flag = processes === undefined ? "--against" : "--processes";
-  if (version.localeCompare(oldestVersions[flag], "en", { numeric: true }) < 0)
-    throw new Error(
-      `${checkout} has version ${version}, but ${flag} needs ${oldestVersions[flag]} or newer; juno bench against compares with any version`,
-    );
+  requireVersion(checkout, processes === undefined ? "--against" : "--processes");
   return revisionOf(checkout);
+}
+
+function requireVersion(checkout: string, flag: keyof typeof oldestVersions): void {
+  const version = String(JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")).version);
+  if (version.localeCompare(oldestVersions[flag], "en", { numeric: true }) < 0)
+    throw new Error(`${checkout} has version ${version}, but ${flag} needs ${oldestVersions[flag]} or newer`);
+}
+
+/** The newest rules that both this program and the other checkout know. */
+export async function rulesKnownTo(checkout: string): Promise<number> {
+  const other = await import(pathToFileURL(moduleFile("hopper/ir/rules", checkout)).href);
+  return Math.min(newestRules, Number(other.newestRules));
 }
 
 /** The nodes' files spell out this checkout's defaults. Those would hide a changed default, and an older version refuses new keys. */

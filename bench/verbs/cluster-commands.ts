@@ -32,7 +32,6 @@ import type { HistoryFlags } from "../history.ts";
 import type { HostsFlags } from "../hosts.ts";
 import type { LatencyFlags } from "../latency.ts";
 import type { RecoveryFlags } from "../recovery.ts";
-import type { ScalingFlags } from "../scaling.ts";
 import type { ThroughputFlags } from "../throughput.ts";
 import { loaderOf } from "./load-benchmark.ts";
 
@@ -183,6 +182,9 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
       regions: sweepFlags.regions,
       warmUp: extentFlags.warmUp,
       threads: threadsFlag,
+      ...workloadFlags,
+      workload: { ...workloadFlags.workload, brief: "demo (the default), money, or your own FILE.mjs" },
+      keys: { ...workloadFlags.keys, brief: "Clients that send, each with its own key (256; for the demo, one)" },
       ...nodeFlags,
     },
     aliases: { n: "nodes" },
@@ -192,6 +194,7 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
     customUsage: [
       { input: "--fault equivocate --runs 1", brief: "watch a lying leader being caught, in about a minute" },
       { input: "--nodes 7 --rate 200", brief: "a larger cluster, less load" },
+      { input: "--workload load.mjs --keys 8", brief: "with your own commands" },
       { input: "--fault kill,freeze,slow --runs 3", brief: "three ways in which a leader can fail" },
     ],
   },
@@ -217,8 +220,17 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
   loader: loaderOf<HostsFlags>(async () => (await import("../hosts.ts")).hostsBenchmark),
   parameters: {
     flags: {
-      nodes: nodesFlag,
-      mbit: countFlag("Megabits a second of each node's link (unlimited, 100 and 10 in turn)", 1, 10_000),
+      nodes: {
+        ...sweepFlags.nodes,
+        brief: "Cluster sizes (4); with several, only single commands over one kind of link",
+      },
+      down: countFlag("Members that are down all the time (0)", 0, 21),
+      open: countFlag("Messages in flight (256; with several sizes 2048)", 1, 100_000),
+      mbit: countFlag(
+        "Megabits a second of each node's link (unlimited, 100 and 10 in turn; with several sizes 10)",
+        1,
+        10_000,
+      ),
       delay: countFlag("Milliseconds one way (0 and 40 in turn)", 0, 200),
       ...extentFlags,
       ...workloadFlags,
@@ -230,7 +242,10 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
   },
   docs: {
     brief: "Floods over narrow links that this machine emulates; the flag --hosts uses real machines",
-    customUsage: [{ input: "--mbit 10 --delay 20", brief: "needs Linux, root and iproute2" }],
+    customUsage: [
+      { input: "--mbit 10 --delay 20", brief: "needs Linux, root and iproute2" },
+      { input: "-n 4,10,16", brief: "throughput by cluster size, with a link for each node" },
+    ],
   },
 });
 
@@ -268,24 +283,5 @@ export const clusterCommand: Command<Context> = buildCommand<ClusterFlags, strin
   docs: {
     brief: "Floods and latency of a running cluster; says first what it will write to its ledger",
     customUsage: [{ input: "juno-data --accounts 1000", brief: "as the clients in that folder" }],
-  },
-});
-
-export const scalingCommand: Command<Context> = buildCommand<ScalingFlags, [], Context>({
-  loader: loaderOf<ScalingFlags>(async () => (await import("../scaling.ts")).scalingBenchmark),
-  parameters: {
-    flags: {
-      check: {
-        kind: "boolean",
-        brief: "Has no effect; accepted for older scripts",
-        default: false,
-        withNegated: false,
-      },
-      ...nodeFlags,
-    },
-  },
-  docs: {
-    brief: "Predicts throughput with a large machine for each node, while cores measures this one",
-    customUsage: [{ input: "--runs 1", brief: "throughput of the demo, with a thread for each actor" }],
   },
 });

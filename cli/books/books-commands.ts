@@ -111,14 +111,15 @@ const open = buildCommand<OpenFlags, [string], Context>({
     brief: "Open a book",
     customUsage: [
       { input: "trade --currency USD", brief: "kept by this client" },
-      { input: "trade --currency EUR --keeper client0,gateway", brief: "programs can post through the gateway too" },
+      { input: "shop --currency EUR --keeper client0,gateway", brief: "programs can post through the gateway too" },
     ],
-    fullDescription: "Opens a book with one currency. The cluster's first book also publishes the module std/books.",
+    fullDescription:
+      "Opens a book with one currency, under a name that no other book has. The cluster's first book also publishes the module std/books.",
   },
 });
 
 const switchOf = (brief: string) => ({ kind: "boolean", brief, optional: true }) as const;
-const allowSimilar = switchOf("Accept postings that seem to be in the book under other references");
+const allowSimilar = switchOf("Post everything whose reference the book lacks, even if it has similar postings");
 
 const reading = {
   check: { kind: "boolean", brief: "Show what would happen, and send nothing", default: false },
@@ -142,8 +143,7 @@ const reading = {
     brief: "The decimal mark, if the file is ambiguous",
     optional: true,
   },
-  encoding: optional(encodingOf, "name", "The file's encoding, unless it is UTF-8, UTF-16 or Windows-1252"),
-  numberRows: optional(textOf, "prefix", "For payments without references: use this prefix and each row's number"),
+  encoding: optional(encodingOf, "name", "The file's encoding unless it is UTF-8, such as windows-1252 or utf-16"),
   keepReferences: {
     kind: "boolean",
     brief: "Accept references that look like reformatted numbers, such as 1.001",
@@ -203,7 +203,7 @@ const importing = buildCommand<ImportFlags, [string, string], Context>({
     fullDescription:
       "Checks the whole file, and compares it with the book, before it sends anything. A reference takes effect once, so an interrupted import can simply be run again.\n" +
       `The fields for --column are ${roles.join(", ")}.\n` +
-      "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes or conflicts, and with 4 if the cluster does not answer.",
+      "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes or allows two readings, and with 4 if the cluster does not answer.",
   },
 });
 

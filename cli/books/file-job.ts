@@ -18,7 +18,7 @@ import type { Mistakes } from "./sheet/mistakes.ts";
 import type { FileOptions } from "./sheet/options.ts";
 import { openStaging, type Staging } from "./sheet/staging.ts";
 
-export type FileFlags = SenderFlags & Omit<FileOptions, "isUndo"> & { readonly check: boolean };
+export type FileFlags = SenderFlags & FileOptions & { readonly check: boolean };
 
 export type BookJob = OpenBook & {
   readonly staging: Staging;
@@ -60,7 +60,7 @@ export function withBook(
 }
 
 /** Checks the file, and says how it was read. */
-export async function readFile(job: BookJob, flags: FileFlags & FileOptions, file: string): Promise<FileJob> {
+export async function readFile(job: BookJob, flags: FileFlags, file: string): Promise<FileJob> {
   const { session, book, staging, plan } = job;
   const { stdout, stderr } = session.context.process;
   const checked = await checkFile(staging, file, { ...book, accounts: [...plan.before.keys()] }, flags);

@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { journalPages } from "../../sdk/books.ts";
 import type { JournalPosting } from "../../sdk/types.ts";
 import { visible } from "../print-data.ts";
-import { OldGateway, Stop } from "../stop.ts";
+import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
 import { type Compared, compare } from "./compare.ts";
 import { type BookJob, type FileFlags, type FileJob, readFile } from "./file-job.ts";
@@ -83,7 +83,7 @@ export async function findImported(
   const isPrinted =
     wanted !== undefined ||
     [entries?.first, entries?.last].every((end) => all.postings().some(({ index }) => index === end));
-  const fileJob = await readFile(job, { ...flags, isUndo: true }, file);
+  const fileJob = await readFile(job, flags, file);
   const reversed = await addFromFile(fileJob, { entries, isPrinted }, file, all);
   const named = () => all.postings().filter(({ line }) => line !== undefined);
   if (countOf(named()) + reversed >= (wanted ?? Number.POSITIVE_INFINITY)) return { ...all, postings: named };
@@ -104,7 +104,7 @@ async function addFromLog({ session, book }: BookJob, { first, last }: Entries, 
         if (first <= posting.index && posting.index <= last && posting.reverses === null) all.add(posting);
     return true;
   } catch (error) {
-    if (!(error instanceof OldGateway || isGone(error))) throw error;
+    if (!isGone(error)) throw error;
     session.context.process.stderr.write(
       `warning: only postings that the file names can be found: ${visible(error.message)}\n`,
     );

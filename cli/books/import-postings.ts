@@ -5,27 +5,28 @@
  */
 import { because } from "../../config/files/because.ts";
 import { commandLine } from "../../config/juno-command.ts";
-import { type NewPosting, postingCall } from "../../sdk/books.ts";
+import { postingCall } from "../../sdk/books.ts";
+import { showAmount } from "../../sdk/decimals.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { openSpool, type Spool } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
-import { checkBalances, checkOuterRows } from "./check-balances.ts";
-import { checkOverlap } from "./check-overlap.ts";
+import { checkOuterRows } from "./check-outer-rows.ts";
 import { type Compared, compare, type Status, whyConflict, whyRestored } from "./compare.ts";
+import { explainDirection, explainDoubts } from "./explain-doubts.ts";
 import { type FileFlags, type FileJob, readFile, withBook, wordsOf } from "./file-job.ts";
-import { type BankMatch, compareBank, hasSameReference, matchBank } from "./match-bank.ts";
+import { type Balances, balancesOf, findDoubts } from "./find-doubts.ts";
+import { type BankMatch, compareBank, hasSameReference, matchBank, readSurroundings } from "./match-bank.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
-import { legsKey, withoutRevision } from "./references.ts";
+import { legsKey, unusedPrefix, withoutRevision } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
 import { reasonOf, type Sent } from "./sender.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
-import { cannotCompare, openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
-import { warnOfGuesses } from "./warn-of-guesses.ts";
+import { cannotCompare, openSimilarFinder, type Similar, whySimilar } from "./similar.ts";
 
 export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
 
@@ -40,23 +41,18 @@ type Run = Pick<FileJob, "checked"> & {
   entries?: readonly [number, number];
 };
 
-/** Some equal payments are chance. If at least this many different ones are in the book, and most of the new ones are, the file was renumbered. */
-const renumberedMin = 3;
-const equalNote = "New, although the book has the same day and legs under another reference";
-
 export function importPostings(this: Context, flags: ImportFlags, name: string, file: string): Promise<void> {
   return withBook(this, flags, name, async (opened) => {
     const job = await readFile(opened, flags, file);
     const { session, book, checked, plan, mistakes, sender } = job;
     using batches = openSpool<readonly CheckedPosting[]>();
-    const { counts, edited } = await compareAll(job, flags, batches);
+    const bank = await checkBank(job, flags, file);
+    const counts = await compareAll(job, flags, bank, batches);
     if (flags.check) {
       const found = `${counts.new} new, ${counts.present + counts.unknown} already in the book, ${counts.reversed} reversed, ${counts.conflict} in conflict`;
       this.process.stdout.write(`${changesTable(plan)}${counted(checked.postings)}: ${found}. Nothing was sent.\n`);
     }
-    const canContinue = (): boolean =>
-      !flags.check && mistakes.count === edited.length && !isRenumbered(edited, counts, batches.values());
-    if (mistakes.count > 0 && !canContinue()) throw new Stop(showMistakes(file, mistakes));
+    if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
     await requireRoom(session, plan);
     if (sender === undefined) return;
     const refusedPath = flags.refused ?? refusedPathFor(file);
@@ -64,7 +60,7 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
     try {
       await sendAll(session, sender, {
         batches: batches.values(),
-        count: counts.new + counts.unknown + edited.length,
+        count: counts.new + counts.unknown,
         callOf: (posting) => postingCall(book, posting),
         onResult: (posting, sent) => addResult(run, posting, sent),
       });
@@ -74,59 +70,22 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
   });
 }
 
-function contentsOf(posting: NewPosting): string {
-  return posting.day + legsKey(posting);
-}
-
-/** True if a conflict may concern this posting alone. With other kinds of references, or in a new year, the rest is doubtful too. */
-function mayBeEdited(
-  { checked }: FileJob,
-  { split, account }: ImportFlags,
-  posting: NewPosting,
-  found: NewPosting,
-): boolean {
-  return (
-    checked.references === "given" && (split ?? account) === undefined && found.day.startsWith(posting.day.slice(0, 4))
-  );
-}
-
-/** True if most known references have other contents, or if the contents of one have moved to another reference. */
-function isRenumbered(
-  edited: readonly string[],
-  { present }: Counts,
-  batches: Iterable<readonly NewPosting[]>,
-): boolean {
-  if (edited.length >= renumberedMin && edited.length > present) return true;
-  const former = new Set(edited);
-  return Iterator.from(batches).some((batch) => batch.some((one) => former.has(contentsOf(one))));
-}
-
-/**
- * Fills the job's plan and mistakes, and `batches` with the postings to send. These include postings that were edited after their import,
- * which the ledger will refuse; `edited` has their contents in the book.
- */
+/** Fills the job's plan and mistakes, and `batches` with the postings to send. */
 async function compareAll(
   job: FileJob,
   flags: ImportFlags,
+  bank: BankMatch | undefined,
   batches: Spool<readonly CheckedPosting[]>,
-): Promise<{ readonly counts: Counts; readonly edited: readonly string[] }> {
+): Promise<Counts> {
   const { session, staging, checked, plan, mistakes } = job;
   const counts: Counts = { new: 0, present: 0, reversed: 0, conflict: 0, unknown: 0 };
-  const edited: string[] = [];
   const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
-  const { bank, isProven = false } = (await checkBank(job, flags)) ?? {};
-  const bankRefs = new Map<number, string>();
-  const twins = new Set(bank?.distinct.values().map(({ posting }) => contentsOf(posting)));
-  const alike = { count: 0, kinds: new Set<string>() };
-  using finder = openSimilarFinder({
-    ...job,
-    from: checked.firstDay,
-    to: checked.lastDay,
-    references: checked.references,
-  });
+  /** The first two different payments that the book has under their derived references. */
+  const shared = new Map<string, Compared>();
+  using finder = openSimilarFinder({ ...job, from: checked.firstDay, to: checked.lastDay });
   {
     using progress = startProgress(session, "postings compared", checked.postings);
-    for (const batch of batchesOf(staging.postings())) {
+    for (const batch of batchesOf(bank?.rows ?? staging.postings())) {
       const compared = await (bank === undefined ? compare(job, batch) : compareBank(job, bank, batch));
       const similar = await finder.find(
         flags.allowSimilar || bank ? [] : compared.filter(({ status }) => status === "new"),
@@ -138,25 +97,17 @@ async function compareAll(
         counts[text === undefined && status !== "restored" ? status : "conflict"]++;
         if (text !== undefined) {
           addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
-          if (status === "conflict" && found !== undefined && mayBeEdited(job, flags, posting, found)) {
-            edited.push(contentsOf(found));
-            sent.push({ ...posting, ref });
-          }
           continue;
         }
-        if (similar.get(one)?.hasOtherMemo === false) {
-          alike.count++;
-          if (alike.kinds.size < renumberedMin) alike.kinds.add(similar.get(one)?.ref ?? "");
-        }
-        const hasTwin = similar.has(one) || (twins.size > 0 && twins.has(contentsOf(posting)));
-        const note = noteOn(job, one, hasTwin);
+        if (bank === undefined && checked.references === "made" && status !== "new" && shared.size < 2)
+          shared.set(posting.ref.replace(/\d+$/, ""), one);
+        const note = noteOn(job, one, similar.has(one));
         if (note !== undefined)
           notes.set(note, {
             first: { ...posting, ref: found?.ref ?? posting.ref },
             ...notes.get(note),
             count: 1 + (notes.get(note)?.count ?? 0),
           });
-        if (bank !== undefined) bankRefs.set(posting.line, ref);
         if (status === "new") addToPlan(plan, { ref, legs: posting.legs });
         if (status === "new" || status === "unknown") sent.push({ ...posting, ref });
       }
@@ -164,39 +115,55 @@ async function compareAll(
       progress.add(batch.length);
     }
   }
-  const equal = notes.get(equalNote);
-  if (equal !== undefined && alike.kinds.size >= renumberedMin && 2 * alike.count > counts.new) {
-    const text = `${counted(equal.count)} from here on are in the book with the same days and legs, under other references; ${similarRemedy}`;
-    addMistake(mistakes, { line: equal.first.line, column: checked.referenceColumn, text });
-  }
-  if (bank !== undefined && mistakes.count === 0) warnOfGuesses(job, bank, isProven, bankRefs);
+  if (shared.size === 1) for (const only of shared.values()) refuseOnlyShared(job, only);
   for (const [note, { first, count }] of notes)
     session.context.process.stderr.write(
       `${note}: ${counted(count)}, such as ${visible(quoted(first.ref))} in line ${first.line}.\n`,
     );
-  return { counts, edited };
+  return counts;
 }
 
-/** Undefined unless the file is about one account, whose lines the gateway has. */
-async function checkBank(
-  job: FileJob,
-  { allowSimilar = false, allowRepeats, prefix }: ImportFlags,
-): Promise<{ readonly bank: BankMatch; readonly isProven: boolean } | undefined> {
-  if (job.checked.account === undefined) return undefined;
+/** Two equal payments of one day get the same derived reference if they are in two files. */
+function refuseOnlyShared({ checked, mistakes }: FileJob, { posting, ref }: Compared): void {
+  const remedy = `If it is the same payment, export from an earlier day, or delete the row. If the book has none of the rows, add --allow-similar --prefix ${unusedPrefix([ref])}`;
+  const text = `this row equals ${quoted(ref)}, but nothing shows that the files overlap. ${remedy}`;
+  addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
+}
+
+/** Throws `Stop` if the file allows two readings. Undefined unless it is about one account, whose lines the gateway has. */
+async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promise<BankMatch | undefined> {
+  const { staging, checked, mistakes } = job;
+  const { allowSimilar = false, allowRepeats } = flags;
+  if (checked.account === undefined) return undefined;
   try {
-    const match = await matchBank(job, job.checked.account, allowSimilar);
-    if (!allowRepeats) await checkOuterRows(job, match);
-    const isProven = job.mistakes.count === 0 && (await checkBalances(job, match, allowSimilar));
-    if (job.mistakes.count === 0 && !isProven) checkOverlap(job, match, prefix, allowSimilar);
-    return { bank: match, isProven };
+    const match = await matchBank(job, checked.account, allowSimilar);
+    if (!allowRepeats) checkOuterRows(job, match);
+    if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
+    const around = await readSurroundings(job, match);
+    const message = explainDoubts(job, match, findDoubts(job, match, around, allowSimilar), file);
+    if (message !== undefined) throw new Stop(message);
+    reportBalances(job, balancesOf(job, match, around));
+    return match;
   } catch (error) {
     if (!isGone(error)) throw error;
-    if (!allowSimilar) throw cannotCompare(error);
-    job.session.context.process.stderr.write(
-      `warning: the import could not check the balances: ${visible(error.message)}\n`,
-    );
+    const ignoring = checked.balance === undefined ? "" : ` --ignore ${checked.balance.column.position + 1}`;
+    if (!allowSimilar || ignoring !== "") throw cannotCompare(error, ignoring);
+    if (!checked.showsDirection) throw new Stop(explainDirection(job, staging.postings(), file));
     return undefined;
   }
+}
+
+/** The two differ only for an account's first file, and for an old one that brings nothing. */
+function reportBalances({ session, book, checked }: FileJob, balances: Balances | undefined): void {
+  if (balances === undefined) return;
+  const { inBook, inFile } = balances;
+  const show = (units: bigint): string => showAmount(units, book.decimals);
+  const verdict =
+    inBook === inFile
+      ? "which agrees with the file"
+      : `and the file gives ${show(inFile)}. If the book lacks an opening balance, enter it with juno books post`;
+  const text = `With these rows, ${checked.account} has ${show(inBook)} at the end of ${checked.lastDay}, ${verdict}.`;
+  session.context.process.stderr.write(`${visible(text)}\n`);
 }
 
 function conflictOf({ checked }: FileJob, compared: Compared, similar: Similar | undefined): string | undefined {
@@ -205,7 +172,7 @@ function conflictOf({ checked }: FileJob, compared: Compared, similar: Similar |
   if (status === "conflict" && found !== undefined) {
     if (checked.account === undefined) return whyConflict(posting, found);
     const remedy =
-      "if this row is another payment, add --derive-references. Only if the bank has changed that payment, reverse it first";
+      "if this row is another payment, add --derive-references. If it is the same one, delete the row, or reverse the posting if the bank has changed it since";
     return `${quoted(found.ref)} is in the book with other contents, dated ${found.day}; ${remedy}`;
   }
   return similar?.isRepeat ? whySimilar(posting.ref, similar.ref) : undefined;
@@ -220,16 +187,16 @@ function noteOn(
   if (status === "reversed") return "Reversed in the book, and not posted again";
   if (checked.account !== undefined && found !== undefined) {
     if (!hasSameReference(checked, posting, found))
-      return `Skipped, since ${visible(checked.account)} has this amount on this day under another reference (if they are other payments, add --allow-similar)`;
+      return `Skipped, since ${visible(checked.account)} has this amount on this day under another reference`;
     if (legsKey(found) !== legsKey(posting))
       return "In the book with another counterpart, which stays unless you undo the earlier import";
   }
   if (status === "present")
     return found?.memo === posting.memo ? undefined : "In the book with another memo, which stays";
   if (posting.day <= (book.closed ?? "")) return `Will be refused, since the book is closed up to ${book.closed}`;
-  if (ref !== posting.ref && ref !== withoutRevision(ref))
+  if (checked.account === undefined && ref !== posting.ref && ref !== withoutRevision(ref))
     return "Replacing a reversed posting, with an ending such as ~2 after the reference";
-  return hasTwin ? equalNote : undefined;
+  return hasTwin ? "New, although the book has the same day and legs under another reference and memo" : undefined;
 }
 
 function addResult(run: Run, posting: CheckedPosting, sent: Sent): void {

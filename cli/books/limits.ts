@@ -16,6 +16,3 @@ export function flawOfName(name: string): string | undefined {
     ? `is longer than ${limits.nameBytes} bytes; shorten it`
     : undefined;
 }
-
-/** A guess at how long a bank takes to settle a provisional payment. */
-export const settlingMs: number = 7 * 86_400_000;

@@ -1,13 +1,18 @@
 /** Reads a book's postings by reference or by account, and follows their reversals. */
 import { statementPages, usedReferences } from "../../sdk/books.ts";
-import { GatewayError } from "../../sdk/errors.ts";
-import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
-import { OldGateway } from "../stop.ts";
+import type { Book, JournalPosting, StatementLine, UsedReference } from "../../sdk/types.ts";
 import { isGone } from "../with-gateway.ts";
 import { reversalOf, undoOf } from "./references.ts";
 import type { Session } from "./session.ts";
 
 export type OpenBook = { readonly session: Session; readonly book: Book };
+
+/** `isWanted` saves looking up the postings of the other lines. */
+export type Period = {
+  readonly from?: string;
+  readonly to: string;
+  readonly isWanted?: (line: StatementLine) => boolean;
+};
 
 /** The result of a posting's reversal, of the reversal of that, and so on. */
 export type Fate = {
@@ -24,30 +29,8 @@ export async function lookUp(
   refs: readonly string[],
 ): Promise<Map<string, UsedReference>> {
   if (book.accounts === 0) return new Map();
-  const used = await usedReferences(session.gateway, book, refs).catch((error: unknown) => {
-    if (error instanceof OldGateway) return usedOneByOne(session, book, refs);
-    throw error;
-  });
+  const used = await usedReferences(session.gateway, book, refs);
   return new Map(used.map((one) => [one.ref, one]));
-}
-
-async function usedOneByOne(
-  { books }: Session,
-  { name, keeper }: Book,
-  refs: readonly string[],
-): Promise<UsedReference[]> {
-  const used: UsedReference[] = [];
-  for (const ref of refs) {
-    try {
-      const posting = await books.posting(name, ref, { keeper });
-      used.push({ ref, isReversed: posting.isReversed, posting });
-    } catch (error) {
-      const code = error instanceof GatewayError ? error.code : undefined;
-      if (code === "gone") used.push({ ref, isReversed: false, posting: null });
-      else if (code !== "not-found") throw error;
-    }
-  }
-  return used;
 }
 
 /** By reference. */
@@ -107,17 +90,17 @@ async function searchReversal(
 export async function* postingsOfAccount(
   open: OpenBook,
   account: string,
-  { from, to }: { readonly from: string; readonly to: string },
+  { from, to, isWanted = () => true }: Period,
 ): AsyncGenerator<{ readonly opening: string; readonly postings: readonly UsedReference[] }> {
   const { session, book } = open;
   for await (const { opening, lines } of statementPages(session.gateway, book.name, account, {
     keeper: book.keeper,
-    from,
+    ...(from !== undefined && { from }),
     to,
   })) {
     const used = await lookUp(
       open,
-      lines.map(({ ref }) => ref),
+      lines.filter(isWanted).map(({ ref }) => ref),
     );
     yield { opening, postings: [...used.values()] };
   }

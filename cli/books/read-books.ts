@@ -74,8 +74,6 @@ export function balances(this: Context, flags: BalancesFlags, name: string): Pro
     const { keeper } = await findBook(session, name);
     const period = periodOf(flags);
     const found = await session.books.balances(name, { keeper, at, depth, search, ...period });
-    if (found.from === undefined && (period.month ?? period.from ?? period.to) !== undefined)
-      throw new Stop("balances of a period need a gateway of version 0.5; upgrade it");
     const forms = {
       csv: () => balancesCsv(found, bom),
       json: () => `${JSON.stringify(found, undefined, 2)}\n`,

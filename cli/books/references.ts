@@ -28,6 +28,14 @@ export function datedReference(text: string, day: string, count = 1): string {
   return withEnding(text, count === 1 ? `-${day}` : `-${day}-${count}`);
 }
 
+/** A value for `--prefix` with which none of these references begins. */
+export function unusedPrefix(refs: readonly string[]): string {
+  for (let number = 2; ; number++) {
+    const prefix = `file${number}-`;
+    if (!refs.some((ref) => ref.startsWith(prefix))) return prefix;
+  }
+}
+
 /** The reference of the reversal by `juno books undo`. */
 export function undoOf(ref: string): string {
   return withEnding(ref, "~undo");

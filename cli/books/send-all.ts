@@ -43,8 +43,8 @@ export function startProgress(
   what: string,
   count: number,
 ): Disposable & { readonly add: (more: number) => void } {
-  const { stderr, env } = context.process;
-  const progress = createProgress(stderr, what, env.NO_COLOR);
+  const { stderr } = context.process;
+  const progress = createProgress(stderr, what);
   const startedAt = performance.now();
   let done = 0;
   const say = (): void => progress.say(progressLine(done, count, what, (performance.now() - startedAt) / 1000));

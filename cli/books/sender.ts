@@ -6,10 +6,12 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { openClient } from "../../client/open-client.ts";
 import { because } from "../../config/files/because.ts";
 import { commandLine } from "../../config/juno-command.ts";
+import { isFaulty } from "../../hopper/ir/standard-versions.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { beginSending, sendOnce } from "../../sdk/send.ts";
-import type { Call, Result } from "../../sdk/types.ts";
+import type { Call, ModuleSummary, Result } from "../../sdk/types.ts";
+import { faultyText } from "../contract/faulty-modules.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
 import { visible } from "../print-data.ts";
@@ -36,7 +38,18 @@ export function timeoutSignal({ timeout }: SenderFlags): AbortSignal {
   return timeout > 0 ? AbortSignal.timeout(timeout * 1000) : new AbortController().signal;
 }
 
-export async function openSender({ context, gateway }: Session, flags: SenderFlags): Promise<Sender> {
+/** Throws `Stop` if the cluster has the module in which anyone may debit any account. */
+export async function refuseFaultyModule({ gateway }: Session): Promise<void> {
+  const published = await gateway.json<ModuleSummary>(`/v1/modules/${booksModule}`).catch((error: unknown) => {
+    if (error instanceof GatewayError && error.status === 404) return undefined;
+    throw error;
+  });
+  if (published !== undefined && isFaulty(published)) throw new Stop(faultyText(booksModule), exitCodes.failed);
+}
+
+export async function openSender(session: Session, flags: SenderFlags): Promise<Sender> {
+  const { context, gateway } = session;
+  await refuseFaultyModule(session);
   if (flags.viaGateway) {
     const send: Sender["send"] = async (calls) => {
       const sending = beginSending({ signal: timeoutSignal(flags), short: true });

@@ -16,7 +16,7 @@ import {
 import { type Books, booksOf } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
-import { type ListedMember, namedMembersOf } from "../../sdk/named-members.ts";
+import { type ListedMember, namedMembersOf, principalOfMember } from "../../sdk/named-members.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
 import type { Book } from "../../sdk/types.ts";
 import { principalOfJson } from "../../state-machine/typed-call.ts";
@@ -25,7 +25,7 @@ import { type Context, fail } from "../context.ts";
 import { askConfiguration } from "../contract/ask-members.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
-import { OldGateway, Stop } from "../stop.ts";
+import { Stop } from "../stop.ts";
 import { commitIndexAt, type GatewayFlags, gatewayOf, jsonWhenReady, stopOf, Unavailable } from "../with-gateway.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
@@ -78,13 +78,7 @@ async function membersAt(gateway: Gateway): Promise<readonly ListedMember[]> {
 }
 
 function patient(gateway: Gateway, seconds: number): Gateway {
-  const json = <T>(path: string): Promise<T> =>
-    jsonWhenReady<T>(gateway, path, seconds).catch((error: unknown) => {
-      // The book was found a moment ago, so it is the route that is missing.
-      const isOld = error instanceof GatewayError && error.status === 404 && /\/(journal|references)\?/.test(path);
-      throw isOld ? new OldGateway() : error;
-    });
-  return { ...gateway, json };
+  return { ...gateway, json: <T>(path: string): Promise<T> => jsonWhenReady<T>(gateway, path, seconds) };
 }
 
 /**
@@ -128,11 +122,12 @@ function isForSigners(flags: SenderFlags): boolean {
   return "out" in flags && flags.out !== undefined;
 }
 
-/** The key that signs. Undefined without the client's files, as on a machine that only has a gateway's address. */
-export function ownKey({ context, flags, gatewayClient }: Session): string | undefined {
+/** The principal of the client that signs. Undefined without the client's files, as on a machine that only has a gateway's address. */
+export function ownKey({ context, flags, gatewayClient, members }: Session): string | undefined {
   if (flags.viaGateway) return gatewayClient?.principal;
   const identity = readIdentity(flags, context.process.env);
-  return identity.ok ? principalOf(identity.value.publicKey) : undefined;
+  if (!identity.ok) return undefined;
+  return principalOfMember(members, identity.value.publicKey) ?? principalOf(identity.value.publicKey);
 }
 
 /** The organisation of the key that signs, or else that key. */

@@ -5,23 +5,20 @@ import { GatewayError } from "../../sdk/errors.ts";
 import type { JournalPosting } from "../../sdk/types.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
-import { OldGateway, Stop } from "../stop.ts";
+import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
 import type { Compared, Comparing } from "./compare.ts";
 import { fatesOf, lookUp, postingsOfAccount } from "./look-up.ts";
 import { isDerived, legsKey, referenceKey, spellingKey, withoutRevision } from "./references.ts";
-import type { CheckedFile } from "./sheet/check-file.ts";
 import { quoted } from "./sheet/mistakes.ts";
 
 export type Search = Comparing & {
   readonly from: string;
   readonly to: string;
-  /** `typed`: on the command line, for one posting. */
-  readonly references: CheckedFile["references"] | "typed";
 };
 
-/** `isRepeat` is false for an equal posting with an unrelated reference: two equal payments on one day are common. */
-export type Similar = { readonly ref: string; readonly isRepeat: boolean; readonly hasOtherMemo: boolean };
+/** `isRepeat` is false for an equal posting whose reference and memo both differ. */
+export type Similar = { readonly ref: string; readonly isRepeat: boolean };
 
 export type SimilarFinder = Disposable & {
   /** For postings whose status is `new`. */
@@ -31,27 +28,14 @@ export type SimilarFinder = Disposable & {
 /** For each kind of match. It keeps the search linear on a day with thousands of equal payments. */
 const candidatesMax = 8;
 
-/** A derived reference has no number that another one could share. */
-const derived = "";
-
-function endOf(key: string): string {
-  return key.slice(key.lastIndexOf(" "));
-}
-
 export function openSimilarFinder(search: Search): SimilarFinder {
   const db = new DatabaseSync("");
   db.exec(`PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
-    CREATE TABLE other (ref TEXT PRIMARY KEY, day TEXT, key TEXT, legs TEXT, ending TEXT, memo TEXT, reversed INTEGER);
-    CREATE INDEX of_key ON other (day, reversed, key); CREATE INDEX of_legs ON other (day, reversed, legs, ending);
+    CREATE TABLE other (ref TEXT PRIMARY KEY, day TEXT, key TEXT, legs TEXT, derived INTEGER, memo TEXT, reversed INTEGER);
+    CREATE INDEX of_key ON other (day, reversed, key); CREATE INDEX of_legs ON other (day, reversed, legs, derived);
     CREATE INDEX of_memo ON other (day, reversed, legs, memo)`);
   const select = db.prepare(
-    [
-      "key = :key",
-      "legs = :legs AND memo = :memo",
-      "legs = :legs AND ending = :ending",
-      `legs = :legs AND ending = '${derived}'`,
-      "legs = :legs",
-    ]
+    ["key = :key", "legs = :legs AND memo = :memo", "legs = :legs AND derived = 1", "legs = :legs"]
       // A reversed posting is in effect again if its reversal was reversed, but must not displace the others.
       .flatMap((match) => [`reversed = 0 AND ${match}`, `reversed = 1 AND ${match}`])
       .map(
@@ -62,10 +46,9 @@ export function openSimilarFinder(search: Search): SimilarFinder {
   const candidatesOf = (one: Compared): Similar[] => {
     const key = referenceKey(one.posting.ref);
     const { day, memo } = one.posting;
-    return select.all({ day, key, memo, legs: legsKey(one.posting), ending: endOf(key) }).map((other) => ({
+    return select.all({ day, key, memo, legs: legsKey(one.posting) }).map((other) => ({
       ref: String(other.ref),
-      isRepeat: isRepeat(search, one, withoutRevision(String(other.ref)), String(other.memo)),
-      hasOtherMemo: areOtherMemos(memo, String(other.memo)),
+      isRepeat: isRepeat(one, withoutRevision(String(other.ref)), String(other.memo)),
     }));
   };
   const keep = keeperOf(db, search);
@@ -92,22 +75,17 @@ export function openSimilarFinder(search: Search): SimilarFinder {
 }
 
 /** True if each memo has a word that the other lacks. A memo to which notes were added is still the same. */
-export function areOtherMemos(one: string, other: string): boolean {
+function areOtherMemos(one: string, other: string): boolean {
   const [own, theirs] = [one, other].map((memo) => new Set(spellingKey(memo).match(/[\p{L}\p{N}]+/gu)));
   const all = new Set([...(own ?? []), ...(theirs ?? [])]);
   return all.size !== own?.size && all.size !== theirs?.size;
 }
 
 /** `other` and `memo` belong to a posting of the same day, with the same key or the same legs. */
-function isRepeat({ references }: Search, { posting, ref }: Compared, other: string, memo: string): boolean {
-  // A reversed posting may have been corrected under any reference.
+function isRepeat({ posting, ref }: Compared, other: string, memo: string): boolean {
+  // An edited memo changes a derived reference, and a reversed posting may have been corrected under any reference.
   if (isDerived(ref) || isDerived(other) || ref !== posting.ref) return true;
-  const [own, theirs] = [referenceKey(ref), referenceKey(other)];
-  // Spreadsheets keep 15 digits of a number, or show it with an exponent.
-  if (own === theirs || [ref, other].some((one) => /^\d{15}0+$|\dE\+\d+$/i.test(one))) return true;
-  if (references === "composed" && endOf(own) === endOf(theirs)) return true;
-  if (references === "typed" || areOtherMemos(posting.memo, memo)) return false;
-  return references === "made" || own.endsWith(theirs) || theirs.endsWith(own);
+  return referenceKey(ref) === referenceKey(other) || !areOtherMemos(posting.memo, memo);
 }
 
 type Keep = (posting: JournalPosting) => void;
@@ -121,8 +99,7 @@ function keeperOf(db: DatabaseSync, { isInFile }: Search): Keep {
     if (reverses !== null) return void markReversed.run(reverses);
     const stem = withoutRevision(ref);
     if (isInFile(stem) || isInFile(ref)) return;
-    const key = referenceKey(stem);
-    add.run(ref, day, key, legsKey(posting), isDerived(stem) ? derived : endOf(key), memo);
+    add.run(ref, day, referenceKey(stem), legsKey(posting), Number(isDerived(stem)), memo);
   };
 }
 
@@ -133,10 +110,7 @@ async function loadJournal({ session, book, from, to }: Search, keep: Keep): Pro
       postings.forEach(keep);
   } catch (error) {
     if (isGone(error)) return false;
-    if (!(error instanceof OldGateway)) throw error;
-    session.context.process.stderr.write(
-      `warning: the book is not searched for the same postings under other references: ${error.message}\n`,
-    );
+    throw error;
   }
   return true;
 }
@@ -165,16 +139,17 @@ async function loadAccounts(
   }
 }
 
-export function cannotCompare({ message }: Error): Stop {
+/** `moreFlags` follow the advised one. */
+export function cannotCompare({ message }: Error, moreFlags = ""): Stop {
   const remedy =
     "If you are sure that the book has none of these postings under another reference, add --allow-similar";
   return new Stop(
-    `Nothing was sent, since the book cannot be compared: ${visible(message)}. ${remedy}`,
+    `Nothing was sent, since the book cannot be compared: ${visible(message)}. ${remedy}${moreFlags}`,
     exitCodes.failed,
   );
 }
 
-export const similarRemedy =
+const similarRemedy =
   "use the same references and flags as before, or leave out the repeats. Only if they are different postings, add --allow-similar";
 
 export function whySimilar(ref: string, other: string): string {

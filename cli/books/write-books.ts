@@ -2,14 +2,14 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
-import { standardTextFor } from "../../client/find-source.ts";
+import { standardSource } from "../../client/find-source.ts";
 import { membersIn, readIdentity, readMembers } from "../../client/open-client.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { commandLine } from "../../config/juno-command.ts";
+import { rulesOfStandard } from "../../hopper/ir/standard-versions.ts";
 import type { JsonValue } from "../../hopper/json/interface.ts";
 import { booksModule, gasOfPosting, postingCall, startOfDay } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
-import type { Book, Call, ModuleSummary } from "../../sdk/types.ts";
+import type { Book, Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { plural } from "../../wire/plural.ts";
@@ -17,6 +17,7 @@ import type { Context } from "../context.ts";
 import { askConfiguration } from "../contract/ask-members.ts";
 import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
+import { olderRulesText } from "../contract/faulty-modules.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
@@ -24,7 +25,7 @@ import { compare, whyRestored } from "./compare.ts";
 import { flawOfName, limits } from "./limits.ts";
 import { lookUp } from "./look-up.ts";
 import { reversalOf, spellingKey, whyMisspelt } from "./references.ts";
-import { openSender, reasonOf, type Sender, timeoutSignal, untilGatewayHas } from "./sender.ts";
+import { openSender, reasonOf, refuseFaultyModule, type Sender, timeoutSignal, untilGatewayHas } from "./sender.ts";
 import {
   findBook,
   flagOfPrincipal,
@@ -75,12 +76,14 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
         exitCodes.failed,
       );
     if (old !== undefined) return say(session, `The book "${name}" is already open, ${terms}.`);
+    const [taken] = named;
+    if (taken !== undefined)
+      throw new Stop(
+        visible(`the book "${name}" exists, kept by ${flagOfPrincipal(session, taken.keeper)}; choose another name`),
+        exitCodes.failed,
+      );
     const current = await withPresentMembers(session);
     if (sender.client !== undefined) await publishModule(sender.client, flags);
-    if (named.length > 0)
-      this.process.stderr.write(
-        "warning: another keeper has a book of this name, so readers of the new book have to name its keeper\n",
-      );
     const args = { book: { keeper: keeperOf(current), name }, code, decimals };
     await sendOne(
       session,
@@ -114,14 +117,10 @@ async function publishModule(client: JunoClient, flags: SenderFlags): Promise<vo
   const signal = timeoutSignal(flags);
   const listed = await listModules(client, { signal, path: booksModule });
   if (!listed.ok) throw new Stop(listed.reason, listed.code);
-  const { rules = 2, modules = [] } = listed.value ?? {};
-  if (rules < 4)
-    throw new Stop(
-      `books need rules 4, and this cluster has rules ${rules}. An admin runs: ${commandLine("rules", "4")}`,
-      exitCodes.failed,
-    );
-  const source = standardTextFor(booksModule, rules) ?? "";
+  const { rules, modules } = listed.value;
   if (modules.length > 0) return;
+  if (rules < rulesOfStandard(booksModule)) throw new Stop(olderRulesText(booksModule, rules), exitCodes.failed);
+  const source = standardSource(booksModule)?.text ?? "";
   const payload = encodeContractCommand({ kind: "publish", path: booksModule, source });
   const receipt = await client.send(payload, { signal }).catch((error: Error) => {
     throw new Stop(
@@ -145,8 +144,6 @@ export function setAccount(this: Context, flags: AccountFlags, bookName: string,
     const old = balances.find(({ account }) => account === name);
     const owner =
       flags.owner === undefined ? (old?.owner ?? book.keeper) : principalOfFlag(session, "--owner", flags.owner);
-    if (flags.owner !== undefined && !(await protectsDebits(session)))
-      this.process.stderr.write(`warning: ${unprotected}\n`);
     const floor = flags.floor ?? old?.floor ?? "none";
     const units = floor === "none" ? "Nothing" : { $: "Just", 0: String(unitsOf(book, "--floor", floor)) };
     const done = `The account "${name}" belongs to ${flagOfPrincipal(session, owner)}, and has ${floor === "none" ? "no floor" : `the floor ${floor}`}`;
@@ -167,14 +164,6 @@ function checkAccounts(known: readonly { readonly account: string }[], names: re
   }
 }
 
-/** False for the module of version 0.4, in which anyone may debit any account. */
-async function protectsDebits({ gateway }: Session): Promise<boolean> {
-  const { commands } = await gateway.json<ModuleSummary>(`/v1/modules/${booksModule}`);
-  return JSON.stringify(commands).includes("allowDebits");
-}
-
-const unprotected = `this cluster has the ${booksModule} of version 0.4, in which others can debit an account without its owner. The admins upgrade it: see docs/operating/upgrading.md`;
-
 export function setDebits(
   this: Context,
   flags: WriteFlags,
@@ -184,7 +173,6 @@ export function setDebits(
 ): Promise<void> {
   return withSession(this, flags, async (session) => {
     const book = await findBook(session, bookName);
-    if (!(await protectsDebits(session))) throw new Stop(unprotected, exitCodes.failed);
     const args = { name: given.normalize("NFC"), isAllowed: who === "anyone" };
     await sendOrWrite(
       session,
@@ -228,13 +216,11 @@ export function post(
     if (compared.status === "reversed" && compared.found?.memo === memo)
       return say(session, `${unchanged} It has been reversed.`);
     if (compared.status === "restored") throw new Stop(visible(whyRestored(compared)));
-    using finder = openSimilarFinder({ ...comparing, from: day, to: day, references: "typed" });
+    using finder = openSimilarFinder({ ...comparing, from: day, to: day });
     const similar = (await finder.find(compared.status === "new" && !flags.allowSimilar ? [compared] : [])).get(
       compared,
     );
     if (similar?.isRepeat) throw new Stop(visible(whySimilar(ref, similar.ref)));
-    if (similar !== undefined)
-      this.process.stderr.write(`${visible(`The book has the same day and legs as "${similar.ref}" too.`)}\n`);
     await sendOrWrite(session, flags, postingCall(book, { ...posting, ref: compared.ref }), `Posted "${compared.ref}"`);
   });
 }
@@ -313,8 +299,10 @@ export function signingFlags({
   return { cosigner, out };
 }
 
-export async function writeForSigning({ context, books }: Session, flags: WriteFlags, call: Call): Promise<void> {
+export async function writeForSigning(session: Session, flags: WriteFlags, call: Call): Promise<void> {
+  const { context, books } = session;
   const { cosigner, out } = signingFlags(flags);
+  await refuseFaultyModule(session);
   const identity = readIdentity(flags, context.process.env);
   if (!identity.ok) throw new Stop(identity.reason);
   const asked = await askConfiguration(context, flags, true);

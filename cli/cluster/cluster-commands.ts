@@ -2,7 +2,6 @@
 
 import { buildCommand, buildRouteMap, type Command, type FlagParametersForType, type RouteMap } from "@stricli/core";
 import { layouts } from "../../config/layouts.ts";
-import { newestRules } from "../../hopper/ir/rules.ts";
 import { engineNames } from "../../pools/engine.ts";
 import { adminsMax, validatorsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
@@ -80,13 +79,6 @@ export const foundingFlags: Flags<Omit<InitFlags, "nodes" | "hosts" | "tls" | "a
   timeoutScale: timeoutScaleFlag,
   application: applicationFlag,
   name: { kind: "parsed", parse: textOf, brief: "The cluster's name (juno)", placeholder: "name", optional: true },
-  rules: {
-    kind: "parsed",
-    parse: wholeNumberIn(1, newestRules),
-    brief: `The rules version of a new cluster; older versions have known bugs (${newestRules})`,
-    placeholder: "number",
-    optional: true,
-  },
 };
 
 export const hostsFlag: Flags<InitFlags>["hosts"] = {
@@ -121,7 +113,8 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
         brief: "16 nodes in a few processes, for experiments",
       },
     ],
-    fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
+    fullDescription:
+      "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.\nIf the folder has a cluster, --engine, --threads, --layout and --processes apply to this run only.",
   },
 });
 
@@ -138,7 +131,8 @@ export const downCommand: Command<Context> = buildCommand<DownFlags, [], Context
     customUsage: [
       { input: "", brief: "the cluster in ./juno-data, whether it runs in the background or in another terminal" },
     ],
-    fullDescription: "Stops the nodes and the gateway cleanly, and returns when they have exited. Data is kept.",
+    fullDescription:
+      "Stops the nodes and the gateway cleanly, and returns when they have exited. Data is kept.\nIt does not stop nodes that juno start runs, and exits with 1 if it finds one.",
   },
 });
 
@@ -151,7 +145,7 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
       hosts: hostsFlag,
       tls: {
         kind: "boolean",
-        brief: "Encrypt all links: creates a certificate authority, and a certificate for each member",
+        brief: "Encrypt all links, with a new certificate authority; default: if other machines connect",
         optional: true,
       },
       admins: {
@@ -236,7 +230,7 @@ export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Con
       { input: "-o json", brief: "everything that the nodes report, for programs" },
     ],
     fullDescription:
-      "Reads the control sockets of this machine's nodes. Exits with 1 if no node answers,\nno quorum runs, or validators disagree.",
+      "Reads the control sockets of this machine's nodes, so run it as their user. Exits with 1 if no node answers,\nno quorum runs, nothing commits, or validators disagree. A node is busy if it does not answer in time, and stuck\nafter ten seconds.",
   },
 });
 

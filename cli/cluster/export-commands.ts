@@ -3,7 +3,7 @@ import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { dirFlag, pathOf } from "../flags.ts";
 import { briefs } from "../verb-list.ts";
-import type { ImageFlags, SystemdFlags } from "./export.ts";
+import type { ImageFlags, KubernetesFlags, SystemdFlags } from "./export.ts";
 
 function userOf(text: string): string {
   if (/^[a-z_][a-z0-9_-]{0,31}$/.test(text)) return text;
@@ -66,13 +66,25 @@ export const exportRoutes: RouteMap<Context> = buildRouteMap<"systemd" | "contai
         customUsage: [{ input: "--out deploy", brief: "then: docker compose -f deploy/compose.json up" }],
       },
     }),
-    k8s: buildCommand<ImageFlags, [], Context>({
+    k8s: buildCommand<KubernetesFlags, [], Context>({
       loader: async () => (await import("./export.ts")).exportKubernetes,
-      parameters: { flags: imageFlags },
+      parameters: {
+        flags: {
+          ...imageFlags,
+          tls: {
+            kind: "boolean",
+            brief: "Give --no-tls to accept that Juno does not encrypt links between pods",
+            optional: true,
+          },
+        },
+      },
       docs: {
         brief: "Write manifests that run the cluster on Kubernetes",
         customUsage: [
-          { input: "--out deploy --image registry.example/juno", brief: "then: kubectl apply --server-side -k deploy" },
+          {
+            input: "--no-tls --out deploy --image registry.example/juno",
+            brief: "then: kubectl apply --server-side -k deploy",
+          },
         ],
       },
     }),

@@ -6,7 +6,7 @@ import { composeFile, outermost } from "../../cluster/ops/export/compose.ts";
 import { composeServices } from "../../cluster/ops/export/compose-services.ts";
 import { dockerfile, dockerIgnore, isLocalImage } from "../../cluster/ops/export/container.ts";
 import { type Manifests, manifestFiles, manifests } from "../../cluster/ops/export/kubernetes.ts";
-import { kubernetesSteps } from "../../cluster/ops/export/kubernetes-steps.ts";
+import { kubernetesReadme, kubernetesSteps } from "../../cluster/ops/export/kubernetes-steps.ts";
 import { podFiles } from "../../cluster/ops/export/pod-files.ts";
 import { presentMembers } from "../../cluster/ops/export/present-members.ts";
 import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../cluster/ops/export/systemd.ts";
@@ -59,8 +59,15 @@ export async function exportCompose(this: Context, flags: ImageFlags): Promise<v
   });
 }
 
-export async function exportKubernetes(this: Context, flags: ImageFlags): Promise<void> {
+export type KubernetesFlags = ImageFlags & { readonly tls?: boolean };
+
+export async function exportKubernetes(this: Context, flags: KubernetesFlags): Promise<void> {
   write(this, flags, (layout) => {
+    if (flags.tls !== false)
+      return {
+        ok: false,
+        reason: "Juno cannot encrypt the links between pods; use a pod network that does, and add --no-tls",
+      };
     const pods = podFiles(layout);
     if (!pods.ok) return pods;
     const files = kubernetesFiles(manifests(pods.value, flags.image));
@@ -170,6 +177,7 @@ function kubernetesFiles(made: Manifests): readonly ExportedFile[] {
     // Also without permits: the file of an earlier export must not stay.
     { name: manifestFiles.firstStart, text: json(made.firstStart) },
     { name: manifestFiles.kustomization, text: json(made.kustomization) },
+    kubernetesReadme(),
   ];
 }
 

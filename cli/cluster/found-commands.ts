@@ -37,7 +37,7 @@ const card = buildCommand<FounderOptions, [], Context>({
       },
       tls: {
         kind: "boolean",
-        brief: "Encrypt the links; one card with --no-tls turns that off for all",
+        brief: "Encrypt the links, which is the default; plain links need --no-tls on every card",
         optional: true,
       },
       dir: dirFlag,

@@ -37,13 +37,10 @@ export async function foundJoin(this: Context, flags: JoinOptions, ...files: str
   if (!joined.ok) return fail(this, exitCodes.usage, joined.reason);
   const { genesis, own } = joined.value;
   this.process.stdout.write(`${bytesToHex(clusterIdOf(sha256, genesis))}\n`);
-  const plain = cards.filter(({ authority }) => authority === undefined).map(({ name }) => name);
   const lines = [
     `Cluster ${genesis.name} under rules ${genesis.rules}: ${genesis.validators.map(({ name }) => name).join(", ")}.`,
     `${validatorsText(cards.length)}; a change needs ${thresholdOf(configurationOf(genesis))} of the admins.`,
-    plain.length === 0
-      ? "Links use TLS."
-      : `warning: links are not encrypted, since these founders' cards have no certificate: ${plain.join(", ")}.`,
+    cards.every(({ authority }) => authority !== undefined) ? "Links use TLS." : "Links are not encrypted.",
     `In contracts and books, @${own} is your organisation: its command line and its gateway both sign for it.`,
     "Compare this cluster id with every founder, over a different channel from the one that carried the cards.",
     `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,

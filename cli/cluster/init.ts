@@ -24,7 +24,6 @@ export type FoundingFlags = {
   readonly layout?: Layout | "auto";
   readonly timeoutScale?: number;
   readonly name?: string;
-  readonly rules?: number;
   readonly application?: string;
 };
 

@@ -1,7 +1,7 @@
 /** `juno start`: runs one node, or several in this process, until a signal stops them. */
 
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
-import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { listenToStopSignals, outliveOutput } from "../../cluster/ops/launch/stop-signals.ts";
 import { type RunningNodes, runNodes } from "../../cluster/run-nodes.ts";
 import { type NodeConfig, readNodeConfig } from "../../config/node-config.ts";
 import type { Environment } from "../../config/settings/layers.ts";
@@ -19,6 +19,7 @@ const stopMsMax = 1_800;
 const lastWriteMs = 2_800;
 
 export async function start(this: Context, flags: StartFlags): Promise<void> {
+  outliveOutput();
   const signals = listenToStopSignals();
   let nodes: RunningNodes | undefined;
   const giveUp = (): void => {
@@ -31,7 +32,7 @@ export async function start(this: Context, flags: StartFlags): Promise<void> {
     setTimeout(giveUp, lastWriteMs).unref();
   };
   const endLate = (): unknown => setTimeout(end, stopMsMax * stopScale(flags.config.length)).unref();
-  signals.stop.addEventListener("abort", endLate, { once: true });
+  if (!isProfiled()) signals.stop.addEventListener("abort", endLate, { once: true });
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
   const configs = readConfigs(flags, this.process.env);
   if (!configs.ok) {
@@ -44,6 +45,12 @@ export async function start(this: Context, flags: StartFlags): Promise<void> {
   signals.dispose();
   const failure = nodes.failure();
   if (failure !== undefined) fail(this, failure.configuration ? exitCodes.usage : exitCodes.failed, failure.reason);
+}
+
+/** Each thread writes its profile as it ends, which may take seconds. A forced end would lose the profiles. */
+function isProfiled(): boolean {
+  const flags = [...process.execArgv, ...(process.env.NODE_OPTIONS?.split(/\s+/) ?? [])];
+  return flags.includes("--cpu-prof") || flags.includes("--heap-prof");
 }
 
 function readConfigs({ config: files, set = [] }: StartFlags, env: Environment): Checked<NodeConfig[]> {

@@ -16,7 +16,7 @@ import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { gapsFileIn } from "../../gateway/replica/history/gaps-text.ts";
-import { type Context, fail } from "../context.ts";
+import { type Context, fail, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 
@@ -62,7 +62,7 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
     answers.flatMap(({ status }) => status ?? []),
     down,
   );
-  const colour = stdout.isTTY === true && (env.NO_COLOR === undefined || env.NO_COLOR === "");
+  const colour = hasColors(stdout);
   const width = stdout.isTTY === true ? { width: stdout.columns } : {};
   const items = flags.output === "table" ? answers : answers.map(plain);
   const rows = answers.map((answer, i) => ({ ...answer, id: layout.value.nodes[i]?.id }));

@@ -69,7 +69,7 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
   });
   const readLog = (): string => textFrom(input, earlierBytes);
   const stopping = commandLine("down", "--dir", dir);
-  const progress = createProgress(context.process.stderr, "nodes", env.NO_COLOR, lineMs);
+  const progress = createProgress(context.process.stderr, "nodes", lineMs);
   const end = await untilReady(cluster, { child, readLog }, progress).finally(() => {
     progress.finish();
     child.unref();

@@ -44,10 +44,6 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     fail(this, exitCodes.usage, layout.reason);
     return;
   }
-  if (!isNew && flags.rules !== undefined) {
-    const next = commandLine("rules", "--dir", flags.dir);
-    this.process.stderr.write(`--rules is for a new cluster, and this one keeps its rules. See: ${next}\n`);
-  }
   const { nodes, dir } = layout.value;
   const givenEnv = { ...this.process.env, ...overridesOfRun(flags) };
   const configs = readAll(layout.value, givenEnv);

@@ -84,7 +84,9 @@ export const typesCommand: Command<Context> = buildCommand<HopperTypesFlags, [st
   },
   docs: {
     brief: "Print a module's interface and its types for TypeScript",
-    customUsage: [{ input: "invoice.hop > invoice.ts", brief: "for ledger.contract(invoice)" }],
+    customUsage: [
+      { input: "invoice.hop > invoice.ts", brief: "for ledger.contract(invoice), and invoiceCall(command, args)" },
+    ],
   },
 });
 

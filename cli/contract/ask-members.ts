@@ -1,7 +1,8 @@
 /** Asks the validators for the members before a verb reads `@name`: a client's files lack the changes since it last connected. */
-import { untilAborted } from "../../client/in-given-order.ts";
+
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
+import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { type ListedMember, namedMembersOf } from "../../sdk/named-members.ts";
 import type { Configuration } from "../../wire/types.ts";
 import type { Context } from "../context.ts";
@@ -14,7 +15,7 @@ import type { ForSigning } from "./contract-sign.ts";
 type Members = { readonly ok: true; readonly value: readonly ListedMember[] } | Unlisted;
 
 /** A file for signers can be written without a cluster, so its verb waits only this long. */
-const proposalMs = 3000;
+export const proposalMs = 3000;
 
 /** Unless `hasNames`, the client's files are enough. */
 export async function askMembers(
@@ -41,7 +42,7 @@ export async function askConfiguration(
   try {
     const configuration = await withinTimeout(context, flags, client, (signal) => {
       const limit = isProposal ? AbortSignal.any([signal, AbortSignal.timeout(proposalMs)]) : signal;
-      return untilAborted(client.currentConfiguration(), limit, (reason) => reason);
+      return unlessAborted(client.currentConfiguration(), limit);
     });
     return { ok: true, value: configuration };
   } catch (error) {

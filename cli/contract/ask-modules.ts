@@ -1,5 +1,6 @@
 /** Asks the cluster for its published modules, within the verb's `--timeout`. */
 
+import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import {
   type ModulesQuestion,
@@ -9,14 +10,15 @@ import {
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { contractsOffText } from "../../state-machine/application.ts";
 import type { Context } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { waitingFor } from "../waiting-notice.ts";
 import { type ClientFlags, withinTimeout } from "../with-client.ts";
 
-/** `value` is undefined if the nodes are older than version 0.3. */
-export type Listed = { readonly ok: true; readonly value: PublishedModules | undefined } | Unlisted;
+/** `ownKey` is the hash of the asking client's key, in hex. */
+export type Listed = { readonly ok: true; readonly value: PublishedModules; readonly ownKey: string } | Unlisted;
 
 /** There is no client here, or the nodes did not answer in time. */
 export type Unlisted = { readonly ok: false; readonly reason: string; readonly code: ExitCode };
@@ -39,7 +41,8 @@ export async function listModules(
 ): Promise<Listed> {
   if (client.hasApplication) return { ok: false, reason: contractsOffText, code: exitCodes.usage };
   try {
-    return { ok: true, value: await publishedModules(client, options) };
+    const value = await publishedModules(client, options);
+    return { ok: true, value, ownKey: bytesToHex(sha256(client.publicKey())) };
   } catch (error) {
     if (error instanceof ConflictingChanges) return { ok: false, reason: error.message, code: exitCodes.verification };
     if (!options.signal.aborted) return { ok: false, reason: String(error), code: exitCodes.failed };

@@ -9,25 +9,19 @@ import { hashesOfRules3, isSameModule } from "../../hopper/check/module-hash.ts"
 import { parseModule } from "../../hopper/check/reader/parse.ts";
 import { rebindsDeal } from "../../hopper/ir/rebinds-deal.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
-import { isStandard } from "../../hopper/ir/standard-versions.ts";
+import { isFaulty, isStandard } from "../../hopper/ir/standard-versions.ts";
 import type { Use } from "../../hopper/syntax/tree.ts";
 import { createLibrary, type FindSource, loadModule, type Source } from "../../hopper/tools/load-modules.ts";
-import {
-  importsAmong,
-  type PublishedSource,
-  type Recheck,
-  recheck,
-  startRecheck,
-} from "../../state-machine/recheck.ts";
+import type { ListedModule } from "../../state-machine/module-listing.ts";
+import { importsAmong, type Recheck, recheck, startRecheck } from "../../state-machine/recheck.ts";
 import type { Checked } from "../../wire/types.ts";
+import { faultyText } from "./faulty-modules.ts";
 
 export type ModuleFile = Source & { readonly path: string };
 
 /** A cluster's modules, and the files on this machine. */
 export type Binder = {
-  /** False if the cluster could not list its modules. */
-  readonly isListed: boolean;
-  readonly sources: PublishedSource[];
+  readonly sources: ListedModule[];
   /** Those of `sources` that were needed so far. */
   readonly known: Recheck;
   readonly find: FindSource;
@@ -35,12 +29,9 @@ export type Binder = {
   readonly matches: Map<string, boolean>;
 };
 
-/** The text to publish, and a line for each import that no file here could confirm. */
-export type Bound = { readonly source: string; readonly notes: readonly string[] };
-
-export function createBinder(find: FindSource, rules: number, sources: readonly PublishedSource[] | undefined): Binder {
+export function createBinder(find: FindSource, rules: number, sources: readonly ListedModule[]): Binder {
   const known = startRecheck(rulesOf(Math.min(rules, newestRules)));
-  return { isListed: sources !== undefined, sources: [...(sources ?? [])], known, find, matches: new Map() };
+  return { sources: [...sources], known, find, matches: new Map() };
 }
 
 /** Checks all versions of these paths, and what they import. Checking all modules of a cluster could take minutes. */
@@ -71,47 +62,39 @@ export function publishedVersion(binder: Binder, module: ModuleFile): CheckedMod
     .findLast((version) => version.used.every(wouldGet) && isFile(binder, version, module));
 }
 
-/** Refuses if the cluster has other code under an imported path than the file here. */
-export function bindImports(binder: Binder, module: ModuleFile): Checked<Bound> {
+/** Returns the text to publish. Refuses an import without a pin unless a file here confirms its code. */
+export function bindImports(binder: Binder, module: ModuleFile): Checked<string> {
   const uses = usesOf(module.text);
   loadPaths(binder, [module.path, ...uses.map(({ path }) => path.name)]);
-  const pins = new Map<string, string | undefined>();
-  const notes: string[] = [];
+  const pins = new Map<string, string>();
   for (const { path, hash } of uses) {
     if (hash !== null) continue;
-    const pin = pinOf(binder, module, path.name, notes);
+    const pin = pinOf(binder, module, path.name);
     if (!pin.ok) return { ok: false, reason: `${module.file}: ${pin.reason}` };
     pins.set(path.name, pin.value);
   }
   const source = withPins(module.text, ({ path, hash }) =>
     hash === null ? pins.get(path.name) : presentHash(binder, hash.name),
   );
-  return { ok: true, value: { source, notes } };
+  return { ok: true, value: source };
 }
 
-function pinOf(binder: Binder, user: ModuleFile, path: string, notes: string[]): Checked<string | undefined> {
+function pinOf(binder: Binder, user: ModuleFile, path: string): Checked<string> {
   const file = binder.find(path, user);
   const current = importsAmong(binder.known)(path, null);
   if (current !== undefined) {
-    if (file === undefined)
-      notes.push(
-        `${user.file}: there is no local file for ${path}, so it uses the cluster's version ${current.hash.slice(0, 16)}`,
-      );
-    if (file === undefined || isRebinding(binder, user) || isImported(binder, current, file))
+    if (isFaulty(current)) return { ok: false, reason: faultyText(path, binder.known.rules.number) };
+    if (isRebinding(binder, user) || (file !== undefined && isImported(binder, current, file)))
       return { ok: true, value: current.hash };
-    const reason =
-      `the cluster's ${path} is not ${file.file}, or has other imports. Publish that file first, under another path if this one is ` +
-      `taken. To use the cluster's version, write: use ${path} #"${current.hash}"`;
-    return { ok: false, reason };
-  }
-  // The cluster may have the standard modules of an earlier release.
-  if (!binder.isListed && (file === undefined || isPackaged(path, file))) {
-    if (file === undefined)
-      notes.push(`${user.file}: there is no local file for ${path}, so it uses any module with that path`);
-    return { ok: true, value: undefined };
+    const doubt =
+      file === undefined
+        ? `there is no file for ${path} here, and anyone may have published the cluster's module. Put its file next to this one`
+        : `the cluster's ${path} is not ${file.file}, or has other imports. Publish that file first, under another path if this one is taken`;
+    return { ok: false, reason: `${doubt}. To use the cluster's version, write: use ${path} #"${current.hash}"` };
   }
   const loaded = file && loadModule(createLibrary(binder.find), file);
-  if (loaded?.ok !== true) return { ok: false, reason: `there is no module ${path} in the cluster: publish it first` };
+  if (loaded?.ok !== true)
+    return { ok: false, reason: `found no module ${path}: publish it first, or pin it with: use ${path} #"HASH"` };
   const { hash } = loaded.module.module;
   const older = hashesOfRules3([...loaded.imports, loaded.module].map(({ module }) => module));
   return { ok: true, value: binder.known.rules.number < 4 ? (older.get(hash) ?? hash) : hash };
@@ -127,7 +110,7 @@ function isImported(binder: Binder, published: CheckedModule, file: Source): boo
   return (isStandard(published) && isPackaged(published.path, file)) || isFile(binder, published, file);
 }
 
-function isPackaged(path: string, { text }: Source): boolean {
+export function isPackaged(path: string, { text }: Source): boolean {
   return standardSource(path)?.text === text;
 }
 
@@ -138,14 +121,16 @@ function isFile(binder: Binder, published: CheckedModule, file: Source): boolean
   if (known !== undefined) return known;
   const imports = (path: string, hash: string | null): CheckedModule | undefined =>
     published.used.find((one) => one.path === path && (hash ?? one.hash) === one.hash);
-  const text = withPins(file.text, ({ hash }) => (hash === null ? undefined : presentHash(binder, hash.name)));
+  const text = withPins(withFollowed(file.text, ""), ({ hash }) =>
+    hash === null ? undefined : presentHash(binder, hash.name),
+  );
   const checked = checkModule(text, published.path, imports, published.rules);
   const isSame =
     checked.ok &&
     isSameModule(published, checked.module) &&
     usesOf(text).every(({ path, hash }) => {
       const [used, source] = [imports(path.name, null), binder.find(path.name, file)];
-      return hash !== null || used === undefined || source === undefined || isImported(binder, used, source);
+      return hash !== null || used === undefined || (source !== undefined && isImported(binder, used, source));
     });
   binder.matches.set(key, isSame);
   return isSame;
@@ -169,4 +154,10 @@ export function withPins(source: string, pinFor: (use: Use) => string | undefine
     const written = pin === "" ? "" : ` #"${pin}"`;
     return text.slice(0, use.path.span.end) + written + text.slice((use.hash ?? use.path).span.end);
   }, source);
+}
+
+/** Pins the version that a module follows; "" removes that pin. */
+export function withFollowed(source: string, hash: string): string {
+  const { path, follows } = parseModule(source).tree;
+  return source.slice(0, path.span.end) + (hash === "" ? "" : ` #"${hash}"`) + source.slice((follows ?? path).span.end);
 }

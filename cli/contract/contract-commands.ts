@@ -72,7 +72,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           output: outputFlag,
           check: {
             kind: "boolean",
-            brief: "Check the modules against the cluster's versions, and send nothing",
+            brief: "Check the modules against the cluster's versions, and send nothing; this runs no migration",
             default: false,
           },
           ...signingFlags,

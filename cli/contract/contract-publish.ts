@@ -1,40 +1,42 @@
 /** `juno contract publish`: sends modules, writes one for several keys to sign, or only checks them against the cluster's versions. */
 
+import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
-import { readSource, sourceFinder, standardSource, standardTextFor } from "../../client/find-source.ts";
-import { commandLine, juno } from "../../config/juno-command.ts";
+import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
-import { isMisleading } from "../../hopper/check/misleading.ts";
 import { checkModule } from "../../hopper/check/module.ts";
-import type { Diagnostic } from "../../hopper/check/report.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
-import { isRenewable, renewsStandard } from "../../hopper/ir/standard-versions.ts";
+import { isRenewable, mayBeginPath, renewsStandard } from "../../hopper/ir/standard-versions.ts";
 import { createLibrary, loadModule, pathOf } from "../../hopper/tools/load-modules.ts";
-import { showDiagnostics, showWarnings } from "../../hopper/tools/show-diagnostics.ts";
+import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { listOf } from "../../sdk/list-of.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { publishedAlreadyText } from "../../state-machine/published-already.ts";
 import { importsAmong, type Recheck } from "../../state-machine/recheck.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { listOf } from "../members/change/describe.ts";
+import { knownMembers } from "../known-members.ts";
 import { withClient } from "../with-client.ts";
+import { proposalMs } from "./ask-members.ts";
 import { askModules, listModules } from "./ask-modules.ts";
 import {
   type Binder,
-  bindImports,
   createBinder,
   isRebinding,
   loadPaths,
   type ModuleFile,
-  publishedVersion,
   usesOf,
+  withFollowed,
   withPins,
 } from "./bind-imports.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
-import { publishedPart, warnOfDeadKeys } from "./dead-keys.ts";
+import { deadKeyOfModule } from "./dead-keys.ts";
+import { replaceModuleLine } from "./faulty-modules.ts";
+import { asPublished, type Prepared, preparePublication, whyUnpinned, withOwnVersion } from "./prepare-publication.ts";
 import { printSent, type SendFlags, type Sent, sendInOrder } from "./send.ts";
 
 export type PublishFlags = SendFlags & ForSigning & { readonly check: boolean };
@@ -43,11 +45,12 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   const read = readModules(files);
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
   const modules = read.value;
-  for (const { text } of modules) warnOfDeadKeys(this, flags, publishedPart(text));
+  const members = knownMembers(this, flags);
+  const dead = modules.map((one) => deadKeyOfModule(members, one)).find((why) => why !== undefined);
+  if (dead !== undefined) return fail(this, exitCodes.usage, dead);
   if (flags.check && (flags.keys ?? flags.out ?? flags.until) !== undefined)
     this.process.stderr.write("warning: --keys, --until and --out were ignored: --check writes no file\n");
   if (flags.check) return checkAgainstCluster(this, flags, modules);
-  for (const module of modules) warnOfSpellings(this, modules, module);
   if (flags.keys === undefined && flags.out === undefined && flags.until === undefined)
     return withClient(this, flags, (client, signal) =>
       publishInOrder({ context: this, client, signal }, flags, modules),
@@ -57,12 +60,6 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   return fail(this, exitCodes.usage, "several keys sign one module at a time: give one file");
 }
 
-function warnOfSpellings({ process }: Context, modules: readonly ModuleFile[], module: ModuleFile): void {
-  if (standardSource(module.path)?.text === module.text) return;
-  const loaded = loadModule(createLibrary(sourceFinder(modules)), module);
-  if (loaded.ok) process.stderr.write(showWarnings(loaded.module));
-}
-
 type Sender = { readonly context: Context; readonly client: JunoClient; readonly signal: AbortSignal };
 
 /** Stops at the first refusal, since later modules may import the refused one. */
@@ -70,12 +67,11 @@ async function publishInOrder(sender: Sender, flags: SendFlags, modules: readonl
   const { context, client, signal } = sender;
   const listed = await listModules(client, { signal });
   if (!listed.ok) return fail(context, listed.code, listed.reason);
-  // Nodes that list no modules know rules 1 and 2 only.
-  const binder = createBinder(sourceFinder(modules), listed.value?.rules ?? 2, listed.value?.modules);
+  const binder = createBinder(sourceFinder(modules), listed.value.rules, listed.value.modules);
   const items: Sent[] = [];
   let refusal: string | undefined;
   for (const module of modules) {
-    refusal = await publishOne(sender, binder, forRules(context, binder, module), items);
+    refusal = await publishOne(sender, binder, module, listed.ownKey, items);
     if (refusal !== undefined || !isSuccess(items.at(-1))) break;
   }
   printSent(context, flags, items, modules.length);
@@ -94,83 +90,74 @@ async function publishOne(
   sender: Sender,
   binder: Binder,
   module: ModuleFile,
+  ownKey: string,
   items: Sent[],
 ): Promise<string | undefined> {
   const { context, client, signal } = sender;
   const { path, file } = module;
-  const already = alreadyPublished(binder, module);
-  if (already !== undefined) {
-    items.push(already);
+  const prepared = (await upgradeUnderWay(sender, module)) ?? preparePublication(binder, module, ownKey);
+  if (!prepared.ok) return prepared.reason;
+  if ("already" in prepared.value) {
+    items.push({ ok: true, text: prepared.value.already, diff: [] });
     return undefined;
   }
-  const source = (await upgradeUnderWay(sender, module)) ?? boundSource(context, binder, module);
-  if (!source.ok) return source.reason;
-  const payload = encodeContractCommand({ kind: "publish", path, source: source.value });
+  const { source } = prepared.value;
+  const payload = encodeContractCommand({ kind: "publish", path, source });
   const [sent] = await sendInOrder(context, client, [payload], signal);
   if (sent === undefined) throw new Error("assert: a command has a result, or is pending");
   const listed = await listModules(client, { signal, start: binder.sources.length });
-  const added = (listed.ok ? listed.value?.modules : undefined) ?? [];
+  const added = listed.ok ? listed.value.modules : [];
   binder.sources.push(...added);
   // Somebody else may have published the same module meanwhile.
-  const same = "ok" in sent && !sent.ok ? alreadyPublished(binder, module) : undefined;
-  items.push(same ?? sent);
+  const meanwhile = "ok" in sent && !sent.ok ? asPublished(binder, module, ownKey) : undefined;
+  const same = meanwhile?.ok && "already" in meanwhile.value ? meanwhile.value.already : undefined;
+  items.push(same === undefined ? sent : { ok: true, text: same, diff: [] });
   if (same !== undefined || !("ok" in sent)) return undefined;
+  if (!sent.ok && sent.text.startsWith("Fault PathOfStandardModule")) return reservedText(module);
+  if (!sent.ok && sent.text.includes("there is no module")) return whyImportsAreMissing(binder, module);
   if (!sent.ok) return whyOnlyAdmins(binder, module) ?? whyRulesRefuse(binder, module);
   loadPaths(binder, [path]);
   context.process.stderr.write(openProcs(binder, path));
   const versions = added.filter((one) => one.path === path);
-  if (versions.findIndex((one) => one.source === source.value) <= 0) return undefined;
+  // From rules 7 on, nodes refuse this.
+  if (versions.findIndex((one) => one.source === source) <= 0) return undefined;
   return `${file} has upgraded a version of ${path} that someone else published a moment earlier, and has inherited its rows: use another path`;
-}
-
-function alreadyPublished(binder: Binder, module: ModuleFile): Sent | undefined {
-  const hash = publishedVersion(binder, module)?.hash;
-  const current = binder.known.versions.get(module.path)?.at(-1)?.hash;
-  if (hash === undefined || current === undefined) return undefined;
-  return { ok: true, text: publishedAlreadyText(module.path, hash, current), diff: [] };
 }
 
 /** The source of an upgrade in progress, if it is this file. Only that text continues it, with the pins that it had at its start. */
 async function upgradeUnderWay(
   { client, signal }: Sender,
   { path, text }: ModuleFile,
-): Promise<Checked<string> | undefined> {
+): Promise<Checked<Prepared> | undefined> {
   if (!text.includes("migrate") || usesOf(text).length === 0) return undefined;
   const listed = await listModules(client, { signal, path });
-  const value = listed.ok ? listed.value?.underWay : undefined;
-  return value !== undefined && withPins(value, () => "") === withPins(text, () => "")
-    ? { ok: true, value }
-    : undefined;
-}
-
-function boundSource({ process: { stderr } }: Context, binder: Binder, module: ModuleFile): Checked<string> {
-  const bound = bindImports(binder, module);
-  if (!bound.ok) return bound;
-  for (const note of bound.value.notes) stderr.write(`warning: ${note}\n`);
-  return { ok: true, value: bound.value.source };
-}
-
-function forRules({ process: { stderr } }: Context, { known }: Binder, module: ModuleFile): ModuleFile {
-  if (standardSource(module.path)?.text !== module.text) return module;
-  const rules = known.rules.number;
-  const text = standardTextFor(module.path, rules) ?? module.text;
-  if (text !== module.text)
-    stderr.write(
-      `warning: rules ${rules} accept only the ${module.path} of version 0.${rules}, which has a known fault (SECURITY.md)\n`,
-    );
-  return { ...module, text };
+  const source = listed.ok ? listed.value.underWay : undefined;
+  const unpinned = (one: string): string => withPins(withFollowed(one, ""), () => "");
+  return source !== undefined && unpinned(source) === unpinned(text) ? { ok: true, value: { source } } : undefined;
 }
 
 /** A file for signers can be written without a cluster. Its imports are then pinned to the files here. */
 async function propose(context: Context, flags: PublishFlags, module: ModuleFile): Promise<void> {
-  const listed = usesOf(module.text).length === 0 ? undefined : await askModules(context, flags);
-  if (listed?.ok === false)
-    context.process.stderr.write(`warning: the imports were not compared with the cluster's: ${listed.reason}\n`);
-  const published = listed?.ok === true ? (listed.value ?? { rules: 2, modules: undefined }) : undefined;
-  const binder = createBinder(sourceFinder([module]), published?.rules ?? newestRules, published?.modules);
-  const source = boundSource(context, binder, module);
-  if (!source.ok) return fail(context, exitCodes.failed, source.reason);
-  return sendOrPropose(context, flags, { kind: "publish", path: module.path, source: source.value });
+  const { path, file } = module;
+  const hasImports = usesOf(module.text).length > 0;
+  const listed = await askModules(context, hasImports ? flags : { ...flags, timeout: proposalMs / 1000 });
+  if (!listed.ok && hasImports)
+    context.process.stderr.write(`warning: the imports are pinned to the files here: ${listed.reason}\n`);
+  const { rules, modules } = listed.ok ? listed.value : { rules: newestRules, modules: [] };
+  const ownKey = listed.ok ? listed.ownKey : "";
+  const binder = createBinder(sourceFinder([module]), rules, modules);
+  const prepared = preparePublication(binder, module, ownKey);
+  if (!prepared.ok) return fail(context, exitCodes.failed, prepared.reason);
+  // A script goes on to sign the file, so it gets one also for a module that is published already.
+  const source =
+    "source" in prepared.value ? prepared.value.source : binder.sources.findLast((one) => one.path === path)?.source;
+  if (source === undefined) throw new Error(`assert: ${file} is published`);
+  const text = withOwnVersion(binder, path, source, ownKey);
+  // Nodes would refuse it only when all keys have signed, and their signatures would be spent.
+  const signers = (flags.keys ?? []).map((key) => bytesToHex(sha256(Buffer.from(key, "hex"))));
+  const unpinned = "source" in prepared.value ? whyUnpinned(binder, { ...module, text }, signers) : undefined;
+  if (unpinned !== undefined) return fail(context, exitCodes.failed, unpinned);
+  return sendOrPropose(context, flags, { kind: "publish", path, source: text });
 }
 
 function readModules(files: readonly string[]): Checked<readonly ModuleFile[]> {
@@ -189,37 +176,26 @@ function readModules(files: readonly string[]): Checked<readonly ModuleFile[]> {
 async function checkAgainstCluster(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
   const listed = await askModules(context, flags);
   if (!listed.ok) return fail(context, listed.code, listed.reason);
-  const published = listed.value;
-  if (published === undefined)
-    return fail(context, exitCodes.failed, "the cluster does not list its modules: --check needs nodes of version 0.3");
-  const binder = createBinder(sourceFinder(modules), published.rules, published.modules);
+  const binder = createBinder(sourceFinder(modules), listed.value.rules, listed.value.modules);
   for (const module of modules) {
-    // The rules limit only a standard module's first version. The admins' upgrade sends the newest text under any rules.
-    loadPaths(binder, [module.path]);
-    const isUpgrade = module.path === "std/books" && binder.known.versions.has(module.path);
-    const verdict = checkNext(context, binder, isUpgrade ? module : forRules(context, binder, module));
+    const verdict = checkNext(binder, module, listed.ownKey);
     if (!verdict.ok) return fail(context, exitCodes.failed, verdict.reason);
-    warnOfSpellings(context, modules, module);
     context.process.stdout.write(`${module.file}: ${verdict.value}; nothing was sent\n`);
     context.process.stderr.write(openProcs(binder, module.path));
   }
 }
 
-/** Checks a module as nodes would, and adds it to the known ones. It runs no migration, and does not ask who signs. */
-function checkNext(context: Context, binder: Binder, module: ModuleFile): Checked<string> {
+/** Checks a module as nodes would, and adds it to the known ones. It runs no migration, and does not ask who may upgrade it. */
+function checkNext(binder: Binder, module: ModuleFile, ownKey: string): Checked<string> {
   const { file, path } = module;
   const { known } = binder;
-  if (publishedVersion(binder, module) !== undefined)
-    return { ok: true, value: `this version of ${path} is published already` };
-  const source = boundSource(context, binder, module);
-  if (!source.ok) return source;
-  const text = source.value;
+  const prepared = preparePublication(binder, module, ownKey);
+  if (!prepared.ok) return prepared;
+  if ("already" in prepared.value) return { ok: true, value: `this version of ${path} is published already` };
+  const text = prepared.value.source;
   const imports = importsAmong(known);
   const result = checkModule(text, path, imports, known.rules.number);
-  if (!result.ok) {
-    const lines = [showDiagnostics(file, text, result.diagnostics), adviceOnSpellings(file, result.diagnostics)];
-    return { ok: false, reason: lines.filter((line) => line !== undefined).join("\n") };
-  }
+  if (!result.ok) return { ok: false, reason: showDiagnostics(file, text, result.diagnostics) };
   const { hash } = result.module;
   if (isRebinding(binder, module)) return { ok: true, value: "the admins can publish it on the cluster's std/money" };
   if (known.checked.has(hash))
@@ -228,12 +204,16 @@ function checkNext(context: Context, binder: Binder, module: ModuleFile): Checke
       reason: `${file}: the published ${path} has the same hash, but different names for its key columns`,
     };
   const before = imports(path, null);
+  if (before === undefined && !mayBeginPath(result.module, known.rules.number))
+    return { ok: false, reason: reservedText(module) };
   if (before?.core.authority === null && !mayAdminsReplace(known, before, result.module))
     return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so it cannot be upgraded` };
+  const unpinned = whyUnpinned(binder, module, [ownKey]);
+  if (unpinned !== undefined) return { ok: false, reason: unpinned };
   const flaws = before === undefined ? [] : checkUpgrade(before, result.module);
   if (flaws.length > 0) return { ok: false, reason: showDiagnostics(file, text, flaws) };
   const position = binder.sources.length;
-  binder.sources.push({ hash, path, source: text, position, among: position });
+  binder.sources.push({ hash, path, source: text, position, among: position, publishers: [ownKey] });
   loadPaths(binder, [path]);
   const place = before === undefined ? "be the first version" : `follow version ${before.hash.slice(0, 16)}`;
   return { ok: true, value: `can ${place} of ${path}` };
@@ -259,35 +239,35 @@ function openProcs(binder: Binder, path: string): string {
   );
 }
 
+function reservedText({ file, path }: ModuleFile): string {
+  return `${file}: ${path} is reserved for a standard module with its standard imports. Publish other code under a path outside std/`;
+}
+
+/** Undefined unless the module imports a path that nobody has published. */
+function whyImportsAreMissing({ sources }: Binder, { file, text }: ModuleFile): string | undefined {
+  const imported = usesOf(text).map(({ path }) => path.name);
+  const missing = imported.filter((path) => !sources.some((source) => source.path === path));
+  if (missing.length === 0) return undefined;
+  return `${file}: publish its imports first; the cluster does not have ${listOf(missing)}`;
+}
+
 /** Undefined unless the module is a standard one, of which the cluster has an earlier version. */
 function whyOnlyAdmins({ known }: Binder, { path, text }: ModuleFile): string | undefined {
   const current = known.versions.get(path)?.at(-1);
   if (current === undefined || !isRenewable(current, known.rules.number) || standardSource(path)?.text !== text)
     return undefined;
-  const next = commandLine("contract", "publish", path, "--keys", "ADMIN_KEYS", "--until", "INDEX", "--out", "FILE");
-  return `the cluster has the ${path} of an earlier release, which only the admins can replace: ${next}`;
+  return `the cluster has the ${path} of an earlier release, which only the admins can replace: ${replaceModuleLine(path)}`;
 }
 
 /** Undefined unless a module was refused only because of the cluster's rules. */
-function whyRulesRefuse({ known, find, isListed }: Binder, source: ModuleFile): string | undefined {
-  const rules = isListed ? known.rules.number : 1;
+function whyRulesRefuse({ known, find }: Binder, source: ModuleFile): string | undefined {
+  const rules = known.rules.number;
   const loaded = loadModule(createLibrary(find), source);
   if (!loaded.ok) return undefined;
-  if (rules >= 6) return adviceOnSpellings(source.file, loaded.module.warnings);
   const { used } = loaded.module.module;
   if (checkModule(source.text, source.path, (path) => used.find((one) => one.path === path), rules).ok)
     return undefined;
   return `${source.path} needs newer rules than rules ${rules}. See: ${commandLine("rules")}`;
-}
-
-/** Undefined unless rules 6 refuse one of these as a misleading spelling. */
-function adviceOnSpellings(file: string, found: readonly Diagnostic[]): string | undefined {
-  const refused = found.filter(isMisleading);
-  if (refused.length === 0) return undefined;
-  const fix = refused.some(({ code }) => code === "long-default")
-    ? "add the parentheses and follow any other hint above"
-    : "follow the hints above";
-  return `${file}: ${fix}. To publish it unchanged, create the cluster with: ${juno} init --rules 5`;
 }
 
 function mayAdminsReplace(known: Recheck, before: CheckedModule, next: CheckedModule): boolean {

@@ -88,8 +88,8 @@ async function askLedger(
   if (audited === undefined) return;
   const loaded = await loadNamedVersions(audited.genesis, flags.application ?? []);
   if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
-  const { stdout, stderr, env } = context.process;
-  const progress = createProgress(stderr, "entries", env.NO_COLOR);
+  const { stdout, stderr } = context.process;
+  const progress = createProgress(stderr, "entries");
   const state = stateAt({ ...audited, onProgress: progress.update }, flags.at);
   progress.finish();
   if (!state.ok && state.isUsage) return fail(context, exitCodes.usage, state.reason);

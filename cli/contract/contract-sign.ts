@@ -1,14 +1,15 @@
 /** `juno contract sign`, `submit` and `who`: commands that go as a file from one signer to the next. */
 
 import { join } from "node:path";
-import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { sourceFinder } from "../../client/find-source.ts";
 import { readIdentity, type WhichClient } from "../../client/open-client.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { commandLine, juno } from "../../config/juno-command.ts";
-import { sha256 } from "../../pools/sha256.ts";
+import { principalNotation } from "../../hopper/json/readable.ts";
 import { type SigningKey, signWith } from "../../pools/signing-key.ts";
+import { principalOfKey, principalOfMember } from "../../sdk/named-members.ts";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
 import { isAskedOf, messageOf, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
@@ -163,7 +164,7 @@ export async function contractSubmit(this: Context, flags: SubmitFlags, file: st
   }
   const listed = await askModules(this, flags, { path: demoPath });
   if (!listed.ok) return fail(this, listed.code, listed.reason);
-  if ((listed.value?.rules ?? 1) >= 3 || (await maySubmit(this, flags, command.inner)))
+  if (listed.value.rules >= 3 || (await maySubmit(this, flags, command.inner)))
     await sendPayloads(this, flags, [encodeContractCommand(command)]);
   else fail(this, exitCodes.failed, "not sent, because you declined");
 }
@@ -178,13 +179,14 @@ async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCom
   return stdin.isTTY !== true || flags.yes || confirm("Submit it?", context.process);
 }
 
-/** Prints the principal of a client or key. */
+/** Prints the principal of a client or key. That of a member stays the same through rotations. */
 export function contractWho(this: Context, flags: WhichKey): void {
   const identity = namedKey(this, flags) ?? readIdentity(flags, this.process.env);
   if (!identity.ok) {
     fail(this, exitCodes.usage, identity.reason);
     return;
   }
-  const hash = sha256(identity.value.publicKey);
-  this.process.stdout.write(`key("${bytesToHex(hash)}")\n`);
+  const { publicKey } = identity.value;
+  const principal = principalOfMember(knownMembers(this, flags), publicKey) ?? principalOfKey(publicKey);
+  this.process.stdout.write(`${principalNotation(principal)}\n`);
 }

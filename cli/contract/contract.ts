@@ -6,8 +6,9 @@ import { readSource } from "../../client/find-source.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { isTable } from "../../config/settings/layers.ts";
+import { hasFaultyVersion, isFaulty } from "../../hopper/ir/standard-versions.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
-import { namesUsedIn, resolveNames } from "../../hopper/json/member-names.ts";
+import { deadKeyIn, namesUsedIn, resolveNames } from "../../hopper/json/member-names.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
@@ -17,10 +18,10 @@ import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
-import { askMembers } from "./ask-members.ts";
+import { askMembers, proposalMs } from "./ask-members.ts";
 import { askModules, type Unlisted } from "./ask-modules.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
-import { warnOfDeadKeys } from "./dead-keys.ts";
+import { faultyText } from "./faulty-modules.ts";
 import type { ReceiptFlag, SendFlags } from "./send.ts";
 
 export type CallFlags = SendFlags &
@@ -60,8 +61,20 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
     return fail(this, code, `${read.reason}\n${failure.reason}`);
   }
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
-  warnOfDeadKeys(this, flags, flags.args === undefined ? call : JSON.stringify(values.value));
+  const faulty = await whyFaulty(this, flags, read.value.module);
+  if (faulty !== undefined) return fail(this, faulty.code, faulty.reason);
   await sendOrPropose(this, flags, read.value);
+}
+
+/** Undefined unless the cluster has, or may have, a standard module with a known fault under this path. */
+async function whyFaulty(context: Context, flags: CallFlags, path: string): Promise<Unlisted | undefined> {
+  if (!hasFaultyVersion(path)) return undefined;
+  const isProposal = (flags.keys ?? []).length > 0;
+  const listed = await askModules(context, isProposal ? { ...flags, timeout: proposalMs / 1000 } : flags, { path });
+  // A file for signers can be written without a cluster.
+  if (!listed.ok) return isProposal ? undefined : listed;
+  const { modules, rules } = listed.value;
+  return modules.some(isFaulty) ? { ok: false, reason: faultyText(path, rules), code: exitCodes.failed } : undefined;
 }
 
 /** `given` is a file, `-` for the standard input, or the JSON itself. */
@@ -110,7 +123,8 @@ export async function contractPolicy(
     );
     return;
   }
-  warnOfDeadKeys(this, flags, principalOf(policy));
+  const dead = deadKeyIn(members.value, text);
+  if (dead !== undefined) return fail(this, exitCodes.usage, dead);
   const [, of, by] = value as Data;
   await sendOrPropose(this, flags, { kind: "policy", who: of as Data, policy: by as Data });
 }

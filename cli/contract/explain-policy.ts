@@ -1,4 +1,5 @@
 /** Says in plain words what a policy does. The words come from the signed command alone, never from a file that somebody else wrote. */
+
 import { type JsonValue, memberOf } from "../../hopper/json/interface.ts";
 import { nameOfPrincipal } from "../../hopper/json/member-names.ts";
 import { readValue } from "../../hopper/json/read-value.ts";
@@ -9,8 +10,8 @@ import { showUpTo } from "../../hopper/run/print/show.ts";
 import { bytesOfQuota } from "../../hopper/run/quota.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { listOf } from "../../sdk/list-of.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
-import { listOf } from "../members/change/describe.ts";
 import { visibleNotation } from "../print-data.ts";
 
 type Members = readonly ListedMember[];
@@ -57,7 +58,8 @@ function describe(members: Members, who: JsonValue | undefined, isNested = false
   if (who === undefined) return "the principal below";
   if (who === jsonOf(consortium(sha256))) return "the admins";
   const naming = nameOfPrincipal(members, who);
-  if (naming !== undefined) return naming.isFormer ? `a former key of @${naming.name}` : `@${naming.name}`;
+  if (naming !== undefined)
+    return naming.other === "former key" ? `a former key of @${naming.name}` : `@${naming.name}`;
   const [form, first, second] = ["$", "0", "1"].map((name) => memberOf(who, name));
   if (form === "role") return `the role ${JSON.stringify(second)} of ${describe(members, first, true)}`;
   if (form !== "atLeast" || !Array.isArray(second)) return principalNotation(who);

@@ -60,11 +60,11 @@ export async function askPolicies(opened: Opened, seconds: number): Promise<Chec
   const options = seconds > 0 ? { signal: AbortSignal.timeout(Math.ceil(seconds * 1000)) } : {};
   const policies: Policy[] = [];
   await using reader = await opened.connectReader();
-  for (let next: string | null = "0"; next !== null; ) {
+  for (let next: string | null = "0"; next !== null;) {
     const answer = await reader.query(`juno/policies ${next}`, options).catch(() => undefined);
     if (answer === undefined) return { ok: false, reason: "the nodes did not list the policies in time" };
     const { ok, text } = showOutcome(answer.outcome);
-    if (!ok) return { ok: false, reason: "only nodes of version 0.4 list the policies" };
+    if (!ok) return { ok: false, reason: text };
     const page: PolicyListing = JSON.parse(text);
     policies.push(...page.policies.map(({ who, policy }) => ({ who: principalIn(who), policy: principalIn(policy) })));
     next = page.next;
@@ -87,7 +87,7 @@ export function openGrants(policies: readonly Policy[], { present, former }: Key
     if (who[0] === principal.role) return controls(who[1] as Data);
     return who[0] === principal.atLeast && isQuorum(who, membersOf(who).filter(controls));
   };
-  for (let size = 0; size < controlled.size; ) {
+  for (let size = 0; size < controlled.size;) {
     size = controlled.size;
     for (const { who, policy } of policies) if (controls(policy)) controlled.add(encodePrincipal(who));
   }

@@ -12,12 +12,12 @@ import { createProgress } from "../progress.ts";
  * continues when its module is published again.
  */
 export async function sendWhole(
-  { process: { stderr, env } }: Context,
+  { process: { stderr } }: Context,
   client: JunoClient,
   payload: string | Uint8Array,
   signal: AbortSignal,
 ): Promise<ShownOutcome> {
-  const progress = createProgress(stderr, "rows", env.NO_COLOR);
+  const progress = createProgress(stderr, "rows");
   try {
     let outcome = showReceipt(await client.send(payload, { signal }));
     if (client.hasApplication) return outcome;

@@ -39,7 +39,7 @@ const attachFlag = repeated(pathOf, "file", "A document for this step");
 const after = flag(
   wholeNumberIn(0, 2 ** 31),
   "step",
-  "The last step that you have read; refused if a partner's follows it",
+  "The last step that you have read. A call needs it after each step of a partner",
 );
 const aliases = { o: "output" } as const;
 const id = argument("id", "The deal's id, or at least its first 8 digits");

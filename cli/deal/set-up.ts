@@ -2,14 +2,14 @@
 import { createPublicKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { readSource, sourceFinder, standardTextFor } from "../../client/find-source.ts";
+import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
 import { generateTlsKey, issueCertificate } from "../../cluster/tls/issue-certificate.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { isLoopback } from "../../config/http-address.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { storedGibDefault } from "../../deals/limits.ts";
-import { type DealContract, dealRules, encodeContract, openMachine } from "../../deals/private-machine.ts";
+import { type DealContract, encodeContract, openMachine } from "../../deals/private-machine.ts";
 import {
   addressOf,
   type Card,
@@ -24,13 +24,15 @@ import {
   signedBytesOf,
 } from "../../gateway/deals/cards.ts";
 import { dealTokenStart } from "../../gateway/deals/deals-link.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
-import { showDiagnostics, showWarnings } from "../../hopper/tools/show-diagnostics.ts";
+import { showDiagnostics, whyUnpublishable } from "../../hopper/tools/show-diagnostics.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealCard } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
+import { deadKeyOfModule } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { Stop } from "../stop.ts";
@@ -211,7 +213,7 @@ export type AllowFlags = PartyFlags & { readonly remove?: string; readonly outpu
 export const allow: Verb<AllowFlags, string[]> = verb(async (context, flags, ...sources) => {
   const { stdout, stderr } = context.process;
   const { folder } = partyFiles(context, flags);
-  for (const file of sources) allowContract(context, folder, readContract(context, file));
+  for (const file of sources) allowContract(context, folder, readContract(file));
   const { remove } = flags;
   if (remove !== undefined) {
     const found = folder
@@ -236,25 +238,24 @@ export function allowContract({ process }: Context, folder: DealFolder, contract
 }
 
 /** A module with all its imports, which a private machine accepts. */
-export function readContract(context: Context, file: string, find: FindSource = sourceFinder()): DealContract {
+export function readContract(file: string, find: FindSource = sourceFinder()): DealContract {
   const loaded = loadModule(createLibrary(find), must(readSource(file)));
   if (!loaded.ok)
     throw new Stop(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join("\n"));
+  // Unlike a public module's imports, these have passed no `publish`.
+  for (const one of [...loaded.imports, loaded.module]) {
+    const flaw = whyUnpublishable(one) ?? deadKeyOfModule([], one);
+    if (flaw !== undefined) throw new Stop(flaw);
+  }
   const { path, hash } = loaded.module.module;
   const modules = [...loaded.imports, loaded.module].map(({ module, text }) => ({ path: module.path, source: text }));
-  const contract = { rules: dealRules, path, hash, modules };
+  const contract = { rules: newestRules, path, hash, modules };
   const machine = openMachine(sha256, encodeContract(contract));
-  if (machine.ok) {
-    for (const one of [...loaded.imports, loaded.module]) context.process.stderr.write(showWarnings(one));
-    return contract;
-  }
+  if (machine.ok) return contract;
   if (find !== findStandardFirst && machine.reason.includes("PathOfStandardModule"))
-    return readContract(context, file, findStandardFirst);
+    return readContract(file, findStandardFirst);
   throw new Stop(`${file}: ${machine.reason}`);
 }
 
-/** A private machine accepts only the standard modules of its rules, and not the cluster's own std/money in a file nearby. */
-const findStandardFirst: FindSource = (path, user) => {
-  const text = standardTextFor(path, dealRules);
-  return text === undefined ? sourceFinder()(path, user) : { file: path, text };
-};
+/** A private machine accepts only the newest standard modules, and not the cluster's own std/money in a file nearby. */
+const findStandardFirst: FindSource = (path, user) => standardSource(path) ?? sourceFinder()(path, user);

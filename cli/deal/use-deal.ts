@@ -113,7 +113,7 @@ export type OpenFlags = Omit<StepFlags, "after"> & { readonly with?: readonly st
 export const open: Verb<OpenFlags, [string?]> = verb(async (context, flags, file) => {
   const gateway = dealGateway(context, flags);
   const { allowContract, readContract } = await import("./set-up.ts");
-  const contract = file === undefined ? undefined : readContract(context, file);
+  const contract = file === undefined ? undefined : readContract(file);
   const options = { ...optionsOf(flags), with: (flags.with ?? []).flatMap((names) => names.split(",")) };
   await gateway.request("/livez");
   if (contract !== undefined && flags.gateway === undefined)
@@ -179,7 +179,7 @@ export const show: Verb<ShowFlags, [string]> = verb(async (context, flags, id) =
   const history: DealStep[] = [];
   if (state.state === "open" || (state.state === "behind" && state.changed > 0))
     for await (const step of deal.steps(flags.from)) history.push(step);
-  for (let from = state.state === "erased" ? null : (flags.from ?? 0); from !== null; ) {
+  for (let from = state.state === "erased" ? null : (flags.from ?? 0); from !== null;) {
     const page: DealStepPage = await gateway.json(`/v1/deals/${deal.id}/steps?lost=1&from=${from}`);
     history.push(...page.steps);
     from = page.next;

@@ -26,7 +26,6 @@ type Options = {
   readonly file: string;
   readonly genesis: GenesisFile;
   readonly output: OutputForm;
-  readonly strict?: boolean;
   readonly save?: string;
   readonly called: ModuleInterface | undefined;
 };
@@ -38,16 +37,16 @@ export function verifyDisclosure(context: Context, disclosure: Disclosure, optio
 
 /** Prints a valid disclosure, or returns why it is not valid. */
 function flawOrPrint(context: Context, disclosure: Disclosure, options: Options): string | undefined {
-  const { genesis, output, strict, save } = options;
+  const { genesis, output, save } = options;
   const checked = checkDisclosure(genesis, disclosure);
   if (!checked.ok) return checked.reason;
   const { steps, trust, ...deal } = checked.value;
-  if (strict && !trust.hasEnoughSigners) return `signed by ${trust.signedText}, but --strict requires a quorum`;
   const contract = steps[0]?.step === 0 ? steps[0].action : undefined;
   const sources = disclosure.sources === undefined ? contract : Buffer.from(disclosure.sources, "base64");
   const opened = sources === undefined || sources.length === 0 ? undefined : openMachine(sha256, sources);
   if (opened?.ok === false) return `its contract does not compile: ${opened.reason}`;
-  if (opened?.value.module.hash !== (contract && decodeContract(contract)?.hash))
+  const agreed = contract && decodeContract(contract);
+  if (opened?.value.module.hash !== agreed?.hash || (sources && decodeContract(sources)?.rules) !== agreed?.rules)
     return "its sources are not those of the deal's contract";
   const isReplayed = opened !== undefined && hasAllCalls(checked.value);
   const wrong = isReplayed ? steps.slice(1).find((step) => !replays(opened.value, step)) : undefined;
@@ -63,7 +62,7 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
   const version = opened && { path: opened.value.module.path, hash: opened.value.module.hash };
   const lines = [
     `Valid: deal ${deal.deal} of cluster ${genesis.name} at index ${deal.index}, signed by ${trust.signedText}`,
-    `${trust.hasEnoughSigners ? "trust   " : "WARNING "}  ${trust.restsOnText}`,
+    `trust     ${trust.restsOnText}`,
     ...deal.parties.map((party) => `party     ${nameOf(party)} (${party})`),
     ...(version
       ? [

@@ -50,7 +50,7 @@ const token = buildCommand<TokenFlags, [string], Context>({
       rate: {
         kind: "parsed",
         parse: wholeNumberIn(1, rateMax),
-        brief: `Requests a second; each command of a batch counts as one (${rateDefault})`,
+        brief: `Requests a second; each command of a batch or flood counts as one (${rateDefault})`,
         placeholder: "count",
         optional: true,
       },
@@ -78,15 +78,6 @@ const callers = buildCommand<CallersFlags, [], Context>({
   loader: async () => (await import("./gateway-callers.ts")).gatewayCallers,
   parameters: { flags: { config, output: outputFlag }, aliases: { o: "output" } },
   docs: { brief: "List the named callers", customUsage: [{ input: sample, brief: "with their rates and scopes" }] },
-});
-
-const downgrade = buildCommand<ConfigFlags, [], Context>({
-  loader: async () => (await import("./gateway-downgrade.ts")).gatewayDowngrade,
-  parameters: { flags: { config } },
-  docs: {
-    brief: "Convert a stopped gateway's files for version 0.3",
-    customUsage: [{ input: sample, brief: "keeps its idempotency keys and its copy of the log" }],
-  },
 });
 
 const genesis = { kind: "parsed", parse: pathOf, placeholder: "file", variadic: true } as const;
@@ -152,7 +143,7 @@ const offline = buildCommand<OfflineFlags, string[], Context>({
 });
 
 export const gatewayRoutes: RouteMap<Context> = buildRouteMap({
-  routes: { run, token, revoke, callers, import: importCommand, offline, downgrade },
+  routes: { run, token, revoke, callers, import: importCommand, offline },
   defaultCommand: "run",
   docs: {
     brief: briefs.gateway,

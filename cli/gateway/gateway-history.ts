@@ -13,6 +13,7 @@ import { addedVersions } from "../../config/files/application-versions.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { knowsUsers, writeToken } from "../../config/gateway-token.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { serveOffline } from "../../gateway/offline-gateway.ts";
@@ -68,9 +69,17 @@ export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: str
     const warn = (text: string): void => void stderr.write(`warning: ${visible(text)}\n`);
     if (lacked.length > 0) warn(`these files lack ${spansText(lacked)}`);
     const { verify } = await loadEngine("simd");
-    await using served = await serveOffline({ genesis, verify, data, newest, port: flags.port, warn });
+    const tokenFile = join(data, "token");
+    const token = knowsUsers() ? undefined : writeToken(tokenFile);
+    await using served = await serveOffline({ genesis, verify, data, newest, port: flags.port, token, warn });
     stdout.write(`${served.url}\n`);
-    const example = commandLine("books", "list", "--gateway", served.url);
+    const example = commandLine(
+      "books",
+      "list",
+      "--gateway",
+      served.url,
+      ...(token ? ["--token-file", tokenFile] : []),
+    );
     stderr.write(
       `Serving the ledger as of entry ${added.at(-1)?.last ?? originIndexOf(genesis)} until Ctrl-C. Next: ${example}\n`,
     );
@@ -80,7 +89,7 @@ export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: str
 
 /** Shows its progress and warnings on stderr. */
 export async function runImport(
-  { process: { stderr, env } }: Context,
+  { process: { stderr } }: Context,
   options: Omit<ImportOptions, "verify" | "onProgress" | "onWarning"> & { readonly signal?: AbortSignal },
 ): Promise<Imported> {
   const inBackups = options.files
@@ -96,7 +105,7 @@ export async function runImport(
       options.signal?.throwIfAborted();
       if (shown?.step !== step || shown.total !== total) {
         shown?.bar.finish();
-        shown = { step, total, bar: createProgress(stderr, `entries ${step}`, env.NO_COLOR, progressLineMs) };
+        shown = { step, total, bar: createProgress(stderr, `entries ${step}`, progressLineMs) };
       }
       shown.bar.update(done, total);
     },

@@ -1,7 +1,7 @@
 /** `juno gateway`: runs the HTTP gateway until a signal stops it. */
 import { gatewayDrainMs, stuckMs } from "../../cluster/http/limits.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
-import { listenToStopSignals, logStop } from "../../cluster/ops/launch/stop-signals.ts";
+import { listenToStopSignals, logStop, outliveOutput } from "../../cluster/ops/launch/stop-signals.ts";
 import { openTextLog } from "../../cluster/text-log.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
@@ -12,6 +12,7 @@ import { exitCodes } from "../exit-codes.ts";
 export type GatewayFlags = { readonly config: string; readonly set?: readonly string[] };
 
 export async function gateway(this: Context, flags: GatewayFlags): Promise<void> {
+  outliveOutput();
   const signals = listenToStopSignals();
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
   const overrides = overridesOf(flags.set ?? []);

@@ -2,6 +2,7 @@
 
 import { isMisleading } from "../../hopper/check/misleading.ts";
 import type { Diagnostic } from "../../hopper/check/report.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import type { BrokenModule, LoadedModule } from "../../hopper/tools/load-modules.ts";
 import { checkUnder, neededRules } from "../../hopper/tools/needed-rules.ts";
 import { type Lines, linesOf, positionAt } from "../../hopper/tools/places.ts";
@@ -42,7 +43,7 @@ type Warning = Mistake & { readonly isRefused: boolean };
 export function hopperCheck(this: Context, { output, rules }: HopperCheckFlags, ...files: readonly string[]): void {
   const broken: BrokenModule[] = [];
   const loaded = loadFiles(this, files, {
-    mistakesOf: (module) => (rules === undefined ? [] : mistakesUnder(module, rules)),
+    mistakesOf: (module) => mistakesUnder(module, rules ?? newestRules),
     ...(output !== "table" && { report: (one: BrokenModule) => broken.push(one) }),
   });
   const items: readonly Item[] = [
@@ -66,9 +67,10 @@ export function hopperCheck(this: Context, { output, rules }: HopperCheckFlags, 
   this.process.stdout.write(renderItems(output, items, text));
 }
 
+/** Warnings are errors here, as in `juno contract publish`. Only the spellings that older rules accept stay warnings under those rules. */
 function mistakesUnder(module: LoadedModule, rules: number): readonly Diagnostic[] {
-  const older = "for a cluster with older rules, `--rules 5` makes this a warning";
-  if (rules >= 6) return module.warnings.filter(isMisleading).map((one) => ({ ...one, hint: `${one.hint}; ${older}` }));
+  const refused = module.warnings.filter((found) => rules >= 6 || !isMisleading(found));
+  if (refused.length > 0 || rules === newestRules) return refused;
   const checked = checkUnder(module, rules);
   if (!checked.ok) return checked.diagnostics;
   if (neededRules(module) <= rules) return [];

@@ -31,7 +31,7 @@ const checkCommand: Command<Context> = buildCommand<HopperCheckFlags, string[], 
       rules: {
         kind: "parsed",
         parse: wholeNumberIn(1, newestRules),
-        brief: "Refuse what a cluster with these rules refuses; without it, misleading spellings are only warnings",
+        brief: "Check for a cluster with these rules, instead of the newest",
         placeholder: "number",
         optional: true,
       },

@@ -33,7 +33,7 @@ export function hopperFmt(this: Context, { check }: HopperFmtFlags, ...files: re
     const places = obstaclesToFormatting(source.value.text, formatted);
     if (places.length > 0) {
       const { stderr } = this.process;
-      stderr.write(`${showDiagnostics(file, source.value.text, places, { color: hasColors(this, stderr) })}\n`);
+      stderr.write(`${showDiagnostics(file, source.value.text, places, { color: hasColors(stderr) })}\n`);
       fail(
         this,
         exitCodes.failed,

@@ -12,10 +12,9 @@ import {
   TextDocumentSyncKind,
   TextDocuments,
   type TextEdit,
-} from "vscode-languageserver/node.js";
+} from "vscode-languageserver/node";
 import { TextDocument } from "vscode-languageserver-textdocument";
 import { sourceFinder } from "../../client/find-source.ts";
-import { isMisleading, misleadingNotice } from "../../hopper/check/misleading.ts";
 import type { Span } from "../../hopper/syntax/tree.ts";
 import { type Analysis, analyse, definitionAt, hoverAt } from "../../hopper/tools/analysis.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
@@ -113,11 +112,7 @@ function diagnosticsOf(documents: Documents, document: TextDocument): Diagnostic
   const { diagnostics, warnings } = analysisOf(documents, document);
   const all = [
     ...diagnostics.map((one) => ({ ...one, severity: DiagnosticSeverity.Error })),
-    ...warnings.map((one) => ({
-      ...one,
-      severity: DiagnosticSeverity.Warning,
-      message: isMisleading(one) ? `${one.message}\n${misleadingNotice}` : one.message,
-    })),
+    ...warnings.map((one) => ({ ...one, severity: DiagnosticSeverity.Warning })),
   ];
   return all.map(({ code, message, span, expected, hint, related, severity }) => ({
     range: rangeOf(document, span),

@@ -3,6 +3,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { type Context, failInColor, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { Stop } from "../stop.ts";
 import { runPrompt } from "./prompt.ts";
 
 export type HopperReplFlags = { readonly history?: string };
@@ -16,10 +17,10 @@ export async function hopperRepl(this: Context, flags: HopperReplFlags, file?: s
     output: stdout,
     errors: stderr,
     terminal,
-    colors: hasColors(this, stdout),
+    colors: hasColors(stdout),
     ...(terminal ? { historyFile: flags.history ?? join(homedir(), ".juno_hopper_history") } : {}),
     ...(file === undefined ? {} : { file }),
-  });
+  }).catch((error: unknown) => (error instanceof Stop ? error.message : Promise.reject(error)));
   if (typeof ended === "string") failInColor(this, exitCodes.usage, ended);
   else if (ended > 0 && !terminal) this.process.exitCode = exitCodes.failed;
 }

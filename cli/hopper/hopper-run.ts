@@ -31,7 +31,7 @@ export function hopperRun(
     failInColor(this, exitCodes.usage, source.reason);
     return;
   }
-  const session = startSession({ sha256, find: sourceFinder(), color: hasColors(this, stderr) }, source.value);
+  const session = startSession({ sha256, find: sourceFinder(), color: hasColors(stderr) }, source.value);
   if ("refused" in session) {
     failInColor(this, exitCodes.failed, session.refused);
     return;

@@ -25,7 +25,7 @@ export function hopperTest(this: Context, flags: HopperTestFlags, ...files: read
     count.flaws += [...tested.tests, ...tested.laws, ...tested.searches].filter(
       ({ flaw }) => flaw !== undefined,
     ).length;
-    stdout.write(`${showTested(module, tested, flags, hasColors(this, stdout))}\n`);
+    stdout.write(`${showTested(module, tested, flags, hasColors(stdout))}\n`);
     if (flags.coverage) stdout.write(showCoverage(module, tested));
   }
   const { tests, laws, flaws } = count;

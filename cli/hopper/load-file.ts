@@ -50,7 +50,7 @@ export function loadFiles(
     if (result.ok) {
       const diagnostics = mistakesOf(result.module);
       if (diagnostics.length > 0) report({ ...source, diagnostics });
-      else stderr.write(showWarnings(result.module, hasColors(context, stderr)));
+      else stderr.write(showWarnings(result.module, hasColors(stderr)));
       return diagnostics.length > 0 ? [] : [result];
     }
     for (const broken of result.broken) {
@@ -78,7 +78,7 @@ export function loadVersion(user: Source, file: string): readonly LoadedModule[]
 
 function showBroken(context: Context): ReportBroken {
   const { stderr } = context.process;
-  const color = hasColors(context, stderr);
+  const color = hasColors(stderr);
   return ({ file, text, diagnostics }) => {
     stderr.write(`${showDiagnostics(file, text, diagnostics, { color })}\n\n`);
   };

@@ -8,6 +8,7 @@ import { showCalled } from "../../hopper/tools/show-called.ts";
 import { namesIn, showChanges } from "../../hopper/tools/show-effects.ts";
 import { wantsMore } from "../../hopper/tools/whole-line.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { pipedLines } from "../repl/decoded-input.ts";
 import { historyLinesMax, readHistory, writeHistory } from "../repl/history-file.ts";
 import { principalsOf } from "./signers.ts";
 
@@ -96,7 +97,7 @@ function finish(prompt: Prompt): void {
 
 function openLines(prompt: Prompt): Interface {
   const { input, output, terminal, historyFile } = prompt.options;
-  if (!terminal) return createInterface({ input, terminal: false });
+  if (!terminal) return pipedLines(input);
   const lines = createInterface({
     input,
     output,

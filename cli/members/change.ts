@@ -3,6 +3,7 @@
 import { readMemberFolders } from "../../config/files/member-folders.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { checksFor } from "../../pools/change-checks.ts";
+import { listOf } from "../../sdk/list-of.ts";
 import { versionOf } from "../../wire/application-version.ts";
 import type { Change, Step } from "../../wire/change.ts";
 import { approvalsNeeded } from "../../wire/next-configuration.ts";
@@ -10,7 +11,7 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { approve, approvedBy, readChange, writeChange } from "./change/change-file.ts";
-import { describeChange, listOf, showIndex } from "./change/describe.ts";
+import { describeChange, showIndex } from "./change/describe.ts";
 import { approversIn, type Opened, type OperatorFlags, withOperator } from "./change/open-operator.ts";
 import { approveAndSend, type ChangeFlags, isSafe } from "./change/run-change.ts";
 import { checkSteps } from "./change/steps.ts";

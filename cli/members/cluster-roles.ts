@@ -1,4 +1,5 @@
 /** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
+
 import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readIdentity } from "../../client/open-client.ts";
@@ -8,6 +9,7 @@ import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { signWith } from "../../pools/signing-key.ts";
+import { listOf } from "../../sdk/list-of.ts";
 import { contractsOffText } from "../../state-machine/application.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
@@ -19,7 +21,6 @@ import { askPolicies, findHolder, mayRevoke, openGrants, reportOpenGrants } from
 import { writeProposal } from "../contract/proposal.ts";
 import { type SendFlags, sendPayloads } from "../contract/send.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { listOf } from "./change/describe.ts";
 import { approversIn, type Opened, withOperator } from "./change/open-operator.ts";
 
 export type RoleFlags = SendFlags & {

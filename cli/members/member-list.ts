@@ -59,8 +59,8 @@ async function surveyOnceJoined(context: Context, flags: OperatorFlags): Promise
 }
 
 /** Shows how much of the log the nodes have that are about to become validators, until they are. */
-async function untilJoined({ process: { stderr, env } }: Context, { operator, survey }: Opened): Promise<Survey> {
-  const progress = createProgress(stderr, "entries", env.NO_COLOR);
+async function untilJoined({ process: { stderr } }: Context, { operator, survey }: Opened): Promise<Survey> {
+  const progress = createProgress(stderr, "entries");
   let now = survey;
   const said = new Set<string>();
   for (;;) {
@@ -128,8 +128,7 @@ function listed(role: Row["role"], { id, name, publicKey }: { id: number; name: 
 }
 
 function stateOf(survey: NodeSurvey | undefined, state: string): string {
-  if (survey?.report !== undefined) return state;
-  return survey?.isOld === true ? "older version" : "no answer";
+  return survey?.report === undefined ? "no answer" : state;
 }
 
 function reportOf(survey: NodeSurvey | undefined, highest: number): Pick<Row, "version" | "commitIndex" | "behind"> {

@@ -10,6 +10,7 @@ import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderItems, visible } from "../print-data.ts";
+import { showTable } from "../text-table.ts";
 import { type Opened, withOperator } from "./change/open-operator.ts";
 import { membersNamed, type RoleFlags, setPolicies } from "./cluster-roles.ts";
 
@@ -104,14 +105,6 @@ async function askQuotas(opened: Opened, seconds: number): Promise<Checked<{ row
 }
 
 function table(rows: readonly Row[]): string {
-  const lines = rows.map((row) => [
-    visible(row.name),
-    String(row.client),
-    showBytes(row.usedBytes),
-    showBytes(row.quotaBytes),
-  ]);
-  const width = Math.max("CLIENT".length, ...lines.map(([name = ""]) => name.length));
-  return [["CLIENT", "ID", "USED", "QUOTA"], ...lines]
-    .map(([name = "", ...numbers]) => name.padEnd(width) + numbers.map((text) => text.padStart(12)).join(""))
-    .join("\n");
+  const lines = rows.map((row) => [row.name, String(row.client), showBytes(row.usedBytes), showBytes(row.quotaBytes)]);
+  return showTable([["CLIENT", "ID", "USED", "QUOTA"], ...lines], 3).trimEnd();
 }

@@ -13,6 +13,7 @@ import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import type { Put, Role } from "../../wire/change.ts";
+import { lastingNamesRules } from "../../wire/change-members.ts";
 import { type Checked, type Configuration, sameBytes } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -52,6 +53,8 @@ async function rotateHere(
     if (!made.ok) return made;
     if (made.value === undefined) return { ok: true, value: [] };
     const { configuration } = opened.survey.inForce;
+    const reason = whyNameWouldMove(folders, configuration, made.value);
+    if (reason !== undefined) return { ok: false, reason };
     if (flags.file === undefined && approversIn(configuration, opened.folders).length === 0) card = made.value;
     return { ok: true, value: card === undefined ? [{ $case: "put", value: made.value }] : [] };
   });
@@ -67,7 +70,6 @@ async function rotateHere(
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
   if (flags.stolen && found.role !== "node") sayReclaim(context, folders, found.name);
-  warnOfChain(context, next.configuration, found.role, found.id, found.name);
   if (found.role === "node")
     context.process.stderr.write(`If ${found.name} is running, it restarts with the new key automatically\n`);
   return undefined;
@@ -101,6 +103,8 @@ async function rotateByCard(context: Context, flags: RotateFlags, folders: Membe
     const card = readCard(file, folders.clusterId);
     if (!card.ok) return card;
     put = flags.stolen ? { ...card.value, consent: new Uint8Array() } : card.value;
+    const reason = whyNameWouldMove(folders, survey.inForce.configuration, put);
+    if (reason !== undefined) return { ok: false, reason };
     const steps = stepsToRotate(survey.inForce.configuration, put);
     return steps.ok ? steps : { ok: false, reason: `${file}: ${steps.reason}` };
   });
@@ -108,27 +112,14 @@ async function rotateByCard(context: Context, flags: RotateFlags, folders: Membe
   const { role, member, consent } = put;
   context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now replaces key.pem\n`);
   if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, folders, member.name);
-  warnOfChain(context, next.configuration, role, member.id, member.name);
 }
 
-/** Half of the 16 policies in a row that older rules follow: roles and quorums in front of the first key count too. */
-const formerKeysWarned = 8;
-
-/** Before rules 4, each rotation makes the chain of policies from the member's first key longer. */
-function warnOfChain(
-  context: Context,
-  { rules, retired }: Configuration,
-  role: string,
-  id: number,
-  name: string,
-): void {
-  const count = retired.filter((one) => one.role === role && one.id === id).length;
-  if (rules >= 4 || role === "node" || count < formerKeysWarned) return;
-  const repair = rules === 3 ? `, or ${commandLine("keys", "reclaim", name)}, after which the count starts again` : "";
-  context.process.stderr.write(
-    `warning: ${name} has ${count} former keys. Under rules ${rules}, more than 16 rotations lock it out of what its first key owns ` +
-      `in contracts. To prevent or repair that: ${commandLine("rules", "4")}${repair}\n`,
-  );
+/** A stolen key can be replaced under any rules, since its member's name has to move. */
+function whyNameWouldMove({ genesis }: MemberFolders, { rules }: Configuration, put: Put): string | undefined {
+  const ownsRows = genesis.application === undefined && (put.role === "client" || put.role === "admin");
+  if (!ownsRows || put.consent.length === 0 || rules >= lastingNamesRules) return undefined;
+  const next = commandLine("rules", String(lastingNamesRules));
+  return `under rules ${rules}, @${put.member?.name} would stand for other accounts after a rotation. First: ${next}`;
 }
 
 function sayReclaim({ process: { stderr } }: Context, { genesis }: MemberFolders, name: string): void {

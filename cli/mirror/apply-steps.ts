@@ -1,7 +1,7 @@
 /** Writes what a round of the mirror has fetched, in one transaction that never waits for the network. */
-import type { Field, JsonValue, NamedShapes } from "../../hopper/json/interface.ts";
 import { inWriteTransaction } from "../../ledger/sqlite.ts";
-import { type Cell, exactNameOf, numericCellOf, timeField } from "./cell.ts";
+import { type Cell, timeField } from "./cell.ts";
+import { type Conversion, convertColumn } from "./convert-old-file.ts";
 import { readStanding, type SqlFile, type Standing, writeStanding } from "./sql-file.ts";
 import { ensureTable, putRow, removeRow, resetTable, type SqlTable } from "./sql-tables.ts";
 
@@ -11,7 +11,7 @@ export type Step = { readonly table: SqlTable } & (
   | { readonly do: "remove"; readonly id: string }
   | { readonly do: "awaitTime"; readonly index: number }
   | { readonly do: "reset" | "ensure"; readonly fields: readonly string[] }
-  | { readonly do: "addNumbers"; readonly field: Field; readonly shapes: NamedShapes }
+  | Conversion
 );
 
 /** False if another process has moved the file from `before` meanwhile. Then, and after an error, nothing has changed. */
@@ -55,32 +55,7 @@ function applyStep(file: SqlFile, step: Step): void {
   else if (step.do === "remove") removeRow(file, step.table.name, step.id);
   else if (step.do === "awaitTime")
     file.db.prepare("INSERT OR IGNORE INTO juno_untimed VALUES (?, ?)").run(step.index, step.table.name);
-  else if (step.do === "addNumbers") addNumbers(file, step.table, step.field, step.shapes);
+  else if (step.do === "convert") convertColumn(file, step);
   else if (step.do === "reset") resetTable(file, step.table.name, step.fields);
   else ensureTable(file, step.table, step.fields);
-}
-
-/** Migrates a column of events that version 0.3 wrote. They cannot be read again, since the log may be pruned. */
-function addNumbers(file: SqlFile, events: SqlTable, { name, shape }: Field, shapes: NamedShapes): void {
-  const { table, columns } = ensureTable(file, events, [name, exactNameOf(name)]);
-  const [column, exact] = [columns.get(name), columns.get(exactNameOf(name))];
-  if (column === undefined || exact === undefined) return;
-  file.db.function("juno_numbers", (cell) => {
-    const text = String(cell);
-    const numeric = numericCellOf(valueIn(text), shape, shapes);
-    return typeof numeric === "number" || typeof numeric === "string" ? numeric : text;
-  });
-  file.db.exec(
-    `UPDATE ${table} SET ${exact} = ${column}, ${column} = juno_numbers(${column}) WHERE ${exact} IS NULL AND typeof(${column}) = 'text'`,
-  );
-}
-
-/** A cell has JSON, a fraction, or the name of a constructor. */
-function valueIn(cell: string): JsonValue {
-  try {
-    return /^[[{]/.test(cell) ? JSON.parse(cell) : cell;
-  } catch {
-    // The field was a text in an earlier version of its module.
-    return cell;
-  }
 }

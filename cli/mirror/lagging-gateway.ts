@@ -1,20 +1,24 @@
 /** Lets a mirror read from a gateway that is behind its cluster. */
+import { setTimeout } from "node:timers/promises";
 import type { Gateway } from "../../sdk/http.ts";
-import { jsonWithRetries } from "../with-gateway.ts";
+import { withStaleReads } from "../../sdk/stale-reads.ts";
+import { Behind, jsonWithRetries } from "../with-gateway.ts";
 
 /** A gateway that reads no entry for this long counts as unavailable. It gives its nodes the same time. */
 export const stalledMs = 60_000;
-const staleRoutes = /^\/v1\/(entries|modules|tables)\b/;
+/** A gateway that has just started, or has lost a connection, gets this long to reach the validators. */
+const cutOffMs = 3_000;
+const askAgainMs = 250;
 
 /**
  * Its `json` asks again after `behind`, as long as the gateway makes progress. It does not wait for the commands of the gateway's other
  * callers, which may always be ahead under load: a mirror names each index that it needs.
  */
 export function withPatience(gateway: Gateway, onWait: (detail: string) => void): Gateway {
+  const stale = withStaleReads(gateway);
   const json = <T>(path: string): Promise<T> => {
-    const asked = staleRoutes.test(path) ? `${path}${path.includes("?") ? "&" : "?"}stale=1` : path;
     const hasStalled = createStallWatch();
-    return jsonWithRetries(gateway, asked, ({ code, problem, message }) => {
+    return jsonWithRetries(stale, path, ({ code, problem, message }) => {
       if (code !== "behind" || hasStalled(problem.applied)) return true;
       onWait(message);
       return false;
@@ -23,13 +27,27 @@ export function withPatience(gateway: Gateway, onWait: (detail: string) => void)
   return { ...gateway, json };
 }
 
-/** The returned function is true once it has been given the same position for `stalledMs`. */
-export function createStallWatch(): (position: unknown) => boolean {
+/**
+ * Resolves with the gateway's index once it knows how far the log goes. The mirror's own reads accept old answers, so
+ * they would not show that the gateway is cut off.
+ */
+export async function untilInContact(gateway: Gateway): Promise<number> {
+  const hasStalled = createStallWatch(cutOffMs);
+  for (; ; await setTimeout(askAgainMs)) {
+    const { index } = await gateway.json<{ index: number }>("/v1/modules");
+    const doubt = gateway.doubt?.();
+    if (doubt === undefined) return index;
+    if (hasStalled(index)) throw new Behind(`${doubt}; to copy what it has, add --stale`);
+  }
+}
+
+/** The returned function is true once it has been given the same position for `ms`. */
+export function createStallWatch(ms: number = stalledMs): (position: unknown) => boolean {
   let last: unknown;
   let movedAt = performance.now();
   return (position) => {
     if (position !== last) movedAt = performance.now();
     last = position;
-    return performance.now() - movedAt > stalledMs;
+    return performance.now() - movedAt > ms;
   };
 }

@@ -11,6 +11,11 @@ export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string
     flags: {
       ...gatewayFlags,
       once: { kind: "boolean", brief: "Exit when the file has all entries that are committed now", default: false },
+      skipMissing: {
+        kind: "boolean",
+        brief: "Do without events that the gateway no longer has, or that the nodes shortened",
+        default: false,
+      },
     },
     positional: oneArgument("An SQLite file; it is created if it is missing", "file"),
   },

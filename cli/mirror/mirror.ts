@@ -1,8 +1,8 @@
 /**
  * Keeps the tables and events of all contracts in an SQLite file, as an ordinary reader of a gateway.
  *
- * Rule  every committed transaction leaves the file equal to the ledger's state at its position. The pages of a table show different
- *       states, so the entries from the first page's index to the last one's are part of the same round.
+ * Rule  every committed transaction leaves the file equal to the ledger's state at its position. Tables are read at different
+ *       indexes, so the entries from the first table's index to the last one's are part of the same round.
  * Rule  each answer may come from another gateway, which may be late: every read of the state names the index that it needs
  * Rule  a round fetches everything before it locks the file
  */
@@ -16,7 +16,8 @@ import { demoPath } from "../../state-machine/demo/front.ts";
 import { isGone } from "../with-gateway.ts";
 import { addTimes, applySteps, type Step } from "./apply-steps.ts";
 import { type CellColumn, cellColumns, timeField } from "./cell.ts";
-import { fractionForm, hasFractions } from "./fractions.ts";
+import { conversionsOf } from "./convert-old-file.ts";
+import { fractionForm } from "./fractions.ts";
 import { openSpool, type Spool } from "./spool.ts";
 import { firstUntimed, readStanding, type SqlFile } from "./sql-file.ts";
 
@@ -25,6 +26,8 @@ export type Mirror = {
   readonly gateway: Gateway;
   readonly cluster: string;
   readonly warn: (text: string) => void;
+  /** Goes on without the events that the gateway no longer has, or that the nodes have shortened. */
+  readonly skipsMissing: boolean;
   /** Called after each page of entries, since a first round can take minutes. */
   readonly onRead?: (index: number) => void;
   /** By path, as of their `index`. */
@@ -58,6 +61,7 @@ type Round = Mirror & {
 type Page = { readonly entries: Entry[]; readonly last: number; readonly next: number; readonly timedUpTo?: number };
 
 const pageSize = 1000;
+const listingsMax = 5;
 /** The pause after an answer of a gateway that is late. */
 const lateMs = 100;
 
@@ -126,9 +130,10 @@ async function readEntries(round: Round): Promise<number> {
     throw error;
   });
   if ("lost" in page) {
-    round.warn(
-      `the gateway no longer has entries ${round.position + 1} to ${page.lost}: their events are missing here`,
-    );
+    const lack = `the gateway no longer has entries ${round.position + 1} to ${page.lost}`;
+    if (!round.skipsMissing)
+      throw new Error(`${lack}; add them with juno gateway import, or do without their events: --skip-missing`);
+    round.warn(`${lack}: their events are missing here`);
     round.position = page.lost;
     if (round.allReadAt < page.lost) await readAllTables(round, page.lost);
     return round.until;
@@ -144,14 +149,16 @@ async function readEntries(round: Round): Promise<number> {
 }
 
 async function readEntry(round: Round, entry: Entry, mayGetTime: boolean): Promise<void> {
-  const { index, time, published, cut, events = [], rows = [] } = entry;
+  const { index, time, published, cut, cutEvents, events = [], rows = [] } = entry;
   const isNews = (path: string): boolean => path !== demoPath && index > (round.readAt.get(path) ?? 0);
+  if (cutEvents) {
+    const lack = `the events of entry ${index} were too long, and the nodes kept only a part`;
+    if (!round.skipsMissing) throw new Error(`${lack}; to do without the rest, add --skip-missing`);
+    round.warn(lack);
+  }
   if (published !== undefined) {
     if (isNews(published)) await readTables(round, published, index);
-  } else if (cut) {
-    round.warn(`the outcome of entry ${index} is shortened: some of its events may be missing here`);
-    if (index > round.allReadAt) await readAllTables(round, index);
-  }
+  } else if (cut && index > round.allReadAt) await readAllTables(round, index);
   for (const { module, table, key, after } of rows) {
     if (!isNews(module)) continue;
     const described = await describe(round, module, index);
@@ -171,25 +178,11 @@ async function readEntry(round: Round, entry: Entry, mayGetTime: boolean): Promi
   round.position = index;
 }
 
-/** Gateways of version 0.3 ignore `atLeast` for modules. */
-async function readAtLeast<T extends { readonly index: number }>(
-  gateway: Gateway,
-  path: string,
-  index: number,
-): Promise<T> {
-  for (;;) {
-    const answer = await gateway.json<T>(`${path}?atLeast=${index}`);
-    if (answer.index >= index) return answer;
-    await setTimeout(lateMs);
-  }
-}
-
 async function describe({ gateway, modules }: Mirror, path: string, atLeast: number): Promise<Described> {
   const known = modules.get(path);
   if (known !== undefined) return known;
-  type Answer = { index: number; interface?: ModuleInterface };
-  const { index, interface: module } = await readAtLeast<Answer>(gateway, `/v1/modules/${path}`, atLeast);
-  if (module === undefined) throw new Error("a mirror needs a gateway of version 0.3");
+  type Answer = { index: number; interface: ModuleInterface };
+  const { index, interface: module } = await gateway.json<Answer>(`/v1/modules/${path}?atLeast=${atLeast}`);
   const { tables, shapes } = module;
   const columns = new Map(tables.map((table) => [table.name, cellColumns(columnsOf(table, shapes), shapes)]));
   const described = { index, module, columns };
@@ -200,21 +193,26 @@ async function describe({ gateway, modules }: Mirror, path: string, atLeast: num
 /** The outcomes of the demo's commands list no rows of its module, so that is left out. */
 async function readAllTables(round: Round, atLeast: number): Promise<void> {
   type Answer = { index: number; modules: { path: string }[] };
-  const { index, modules } = await readAtLeast<Answer>(round.gateway, "/v1/modules", atLeast);
+  const { index, modules } = await round.gateway.json<Answer>(`/v1/modules?atLeast=${atLeast}`);
   // Pages of later states extend the round, so a steady stream of shortened outcomes would never let it end.
   const at = round.allReadAt > 0 ? index : undefined;
-  for (const { path } of modules.filter((one) => one.path !== demoPath)) {
-    await readTables(round, path, index, at).catch((error: unknown) => {
-      if (at === undefined || !isGone(error)) throw error;
-      return readTables(round, path, index);
-    });
-  }
+  for (const { path } of modules.filter((one) => one.path !== demoPath)) await readTables(round, path, index, at);
   round.allReadAt = index;
   round.until = Math.max(round.until, index);
 }
 
-/** With `at`, the rows are of that index. Rejects with `gone` if the gateway does not know them. */
+/** The rows are of index `at` if the gateway still knows that state. An upgrade or a restart ends a listing. */
 async function readTables(round: Round, path: string, atLeast: number, at?: number): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await listTables(round, path, atLeast, attempt === 1 ? at : undefined);
+    } catch (error) {
+      if (!isGone(error) || attempt === listingsMax) throw error;
+    }
+  }
+}
+
+async function listTables(round: Round, path: string, atLeast: number, at: number | undefined): Promise<void> {
   const { gateway, steps } = round;
   flush(round);
   if (round.readAt.has(path)) round.spool.drop(path);
@@ -239,10 +237,8 @@ async function readTables(round: Round, path: string, atLeast: number, at?: numb
       table,
       fields: [...namesOf(cellColumns(fields.map(columnOfEvent), shapes)), timeField],
     });
-    for (const field of fields)
-      if (round.isMigration && hasFractions(field.shape, shapes))
-        steps.push({ do: "addNumbers", table, field, shapes });
   }
+  if (round.isMigration) steps.push(...conversionsOf(described.module));
   flush(round);
 }
 

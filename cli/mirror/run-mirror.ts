@@ -6,12 +6,12 @@ import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { createProgress, type Progress } from "../progress.ts";
-import { commitIndexAt, type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
-import { createStallWatch, stalledMs, withPatience } from "./lagging-gateway.ts";
+import { Behind, commitIndexAt, type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
+import { createStallWatch, stalledMs, untilInContact, withPatience } from "./lagging-gateway.ts";
 import { advance, completeTimes, type Mirror } from "./mirror.ts";
 import { openSqlFile } from "./sql-file.ts";
 
-export type MirrorFlags = GatewayFlags & { readonly once: boolean };
+export type MirrorFlags = GatewayFlags & { readonly once: boolean; readonly skipMissing: boolean };
 
 /** Pauses without new entries, and without a gateway. */
 const idleMs = 250;
@@ -23,15 +23,26 @@ const stopSignals = ["SIGINT", "SIGTERM"] as const;
 export async function mirror(this: Context, flags: MirrorFlags, path: string): Promise<void> {
   const { stdout, stderr } = this.process;
   const stopping = new AbortController();
-  const progress = createProgress(stderr, "entries", process.env.NO_COLOR, progressMs);
-  const gateway = gatewayOf(flags, { write: (text) => progress.say(text.trimEnd()) }, stopping.signal);
+  const progress = createProgress(stderr, "entries", progressMs);
+  const gateway = gatewayOf(
+    { ...flags, stale: false },
+    { write: (text) => progress.say(text.trimEnd()) },
+    stopping.signal,
+  );
   if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
   const stop = (): void => stopping.abort();
   for (const signal of stopSignals) process.once(signal, stop);
   try {
     const file = openSqlFile(path);
     using _db = file.db;
-    const parts = { file, gateway: gateway.value, progress, warn: (text: string) => progress.say(`warning: ${text}`) };
+    const parts = {
+      file,
+      gateway: gateway.value,
+      progress,
+      mayBeStale: flags.stale === true,
+      skipsMissing: flags.skipMissing,
+      warn: (text: string) => progress.say(`warning: ${text}`),
+    };
     const report = (position: number): void =>
       void stdout.write(`${path} is at index ${position}${flags.once ? "" : ", and follows the log"}\n`);
     if (flags.once) {
@@ -40,17 +51,21 @@ export async function mirror(this: Context, flags: MirrorFlags, path: string): P
       report(position);
     } else await follow(parts, report, stopping.signal);
   } catch (error) {
-    fail(this, exitCodes.failed, `${path}: ${because(error)}`);
+    fail(this, error instanceof Behind ? exitCodes.pending : exitCodes.failed, `${path}: ${because(error)}`);
   } finally {
     for (const signal of stopSignals) process.off(signal, stop);
   }
 }
 
-type Parts = Pick<Mirror, "file" | "gateway" | "warn"> & { readonly progress: Progress };
+type Parts = Pick<Mirror, "file" | "gateway" | "warn" | "skipsMissing"> & {
+  readonly progress: Progress;
+  readonly mayBeStale: boolean;
+};
 
 /** Up to the index that is committed now, even if the gateway has yet to read that far. */
 async function catchUp({
   progress,
+  mayBeStale,
   ...parts
 }: Parts): Promise<{ readonly mirrored: Mirror; readonly position: number }> {
   let read = 0;
@@ -64,9 +79,11 @@ async function catchUp({
   };
   try {
     const { clusterId } = await gateway.json<GenesisFile>("/v1/genesis");
-    target = await commitIndexAt(gateway);
     // A gateway that has just started may not know the commit index yet. It answers this once it has reached that index.
-    target = Math.max(target, (await gateway.json<{ index: number }>("/v1/modules")).index);
+    const reached = mayBeStale
+      ? (await gateway.json<{ index: number }>("/v1/modules")).index
+      : await untilInContact(gateway);
+    target = Math.max(reached, await commitIndexAt(gateway));
     const mirrored: Mirror = { ...parts, gateway, onRead, cluster: clusterId, modules: new Map(), seenUpTo: 0 };
     const hasStalled = createStallWatch();
     for (;;) {
@@ -93,7 +110,7 @@ async function waitForTimes(mirrored: Mirror): Promise<void> {
 }
 
 async function follow(parts: Parts, report: (position: number) => void, stop: AbortSignal): Promise<void> {
-  for (let hasWarned = false; !stop.aborted; ) {
+  for (let hasWarned = false; !stop.aborted;) {
     try {
       const { mirrored, position: reached } = await catchUp(parts);
       report(reached);

@@ -1,5 +1,5 @@
 /** Opens a mirror's file, and keeps its position in the log. */
-import { existsSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, statSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { type Database, openDatabase, pragma, resultCodeOf } from "../../ledger/sqlite.ts";
 
@@ -27,12 +27,8 @@ CREATE TABLE IF NOT EXISTS juno_names (
 CREATE TABLE IF NOT EXISTS juno_untimed (entry INTEGER, event TEXT, PRIMARY KEY (entry, event)) STRICT, WITHOUT ROWID`;
 
 const formatVersion = 2;
-/** Version 0.3 knows no formats, but it inserts its position in each transaction. Later versions update it. */
 const toPresentFormat = `CREATE TABLE juno_format (version INTEGER NOT NULL) STRICT;
-INSERT INTO juno_format VALUES (${formatVersion});
-CREATE TRIGGER juno_format BEFORE INSERT ON juno_mirror BEGIN
-  SELECT raise(ABORT, 'Juno 0.4 or later keeps this file; use that version, or choose a new file');
-END`;
+INSERT INTO juno_format VALUES (${formatVersion})`;
 
 const busyMs = 30_000;
 const notADatabase = 26;
@@ -40,6 +36,8 @@ const notADatabase = 26;
 /** Throws SQLite's errors, or one line if the file is not a mirror. It is not changed then. */
 export function openSqlFile(file: string): SqlFile {
   if (!isMirrorOrEmpty(file)) throw new Error("it is not a mirror, and was left as it is; choose a new file");
+  // A new file is private, like a backup. SQLite gives its write-ahead log the same mode.
+  if (!existsSync(file)) closeSync(openSync(file, "a", 0o600));
   const db = new DatabaseSync(file, { timeout: busyMs });
   db.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
   db.exec(schema);
@@ -89,6 +87,7 @@ export function writeStanding(
   if (before !== undefined) db.prepare("UPDATE juno_mirror SET position = ?").run(position);
   else {
     // Someone may have deleted the position, to have everything read again.
+    // Files of versions 0.4 to 0.13 have a trigger that refuses the insertion.
     db.exec("DROP TRIGGER IF EXISTS juno_format; DROP TABLE IF EXISTS juno_format");
     db.prepare("INSERT INTO juno_mirror VALUES (?, ?)").run(cluster, position);
   }

@@ -10,9 +10,13 @@ export type Kind = "table" | "event";
 export type SqlTable = { readonly kind: Kind; readonly name: string };
 
 /** The two columns before the fields. */
-const ownColumns: Readonly<Record<Kind, { readonly names: string; readonly declared: string }>> = {
-  table: { names: "_index, _key", declared: "_index INTEGER NOT NULL, _key TEXT PRIMARY KEY" },
-  event: { names: "_index, _position", declared: "_index INTEGER, _position INTEGER, PRIMARY KEY (_index, _position)" },
+const ownColumns: Readonly<Record<Kind, Record<"names" | "key" | "declared", string>>> = {
+  table: { names: "_index, _key", key: "_key", declared: "_index INTEGER NOT NULL, _key TEXT PRIMARY KEY" },
+  event: {
+    names: "_index, _position",
+    key: "_index, _position",
+    declared: "_index INTEGER, _position INTEGER, PRIMARY KEY (_index, _position)",
+  },
 };
 const reserved = /^(sqlite_|_index$|_key$|_position$)/i;
 /** SQLite allows 2,000. Further fields are left out, so that no module can stop a mirror. */
@@ -92,7 +96,9 @@ export function putRow(
     const { table, columns } = ensureTable(file, into, fields);
     const names = [ownColumns[into.kind].names, ...fields.flatMap((field) => columns.get(field) ?? [])];
     const values = ["$index", "$id", ...fields.flatMap((field, i) => (columns.has(field) ? `$v${i}` : []))];
-    return `INSERT OR REPLACE INTO ${table} (${names}) VALUES (${values})`;
+    // Not `OR REPLACE`, which would delete every row that collides in a person's own unique index.
+    const key = ownColumns[into.kind].key;
+    return `INSERT INTO ${table} (${names}) VALUES (${values}) ON CONFLICT (${key}) DO UPDATE SET (${names}) = (${values})`;
   });
   insert.run({ index, id, ...Object.fromEntries(cells.values().map((cell, i) => [`v${i}`, sqlValueOf(cell)])) });
 }

@@ -4,6 +4,7 @@ import { openClient, type WhichClient } from "../../client/open-client.ts";
 import { plural } from "../../wire/plural.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { Stop } from "../stop.ts";
 import { runRepl } from "./repl.ts";
 
 export async function repl(this: Context, flags: WhichClient): Promise<void> {
@@ -27,11 +28,13 @@ export async function repl(this: Context, flags: WhichClient): Promise<void> {
       output: stdout,
       talk: stderr,
       terminal,
-      noColor: env.NO_COLOR,
       ...(terminal ? { historyFile: join(folder, "history") } : {}),
     });
     // A person has seen what failed; a script asks for the exit code.
     if (!allDone && !terminal) this.process.exitCode = exitCodes.failed;
+  } catch (error) {
+    if (!(error instanceof Stop)) throw error;
+    fail(this, error.code, error.message);
   } finally {
     await client.close();
   }

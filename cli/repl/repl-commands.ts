@@ -14,6 +14,7 @@ export const replCommand: Command<Context> = buildCommand<WhichClient, [], Conte
       { input: "", brief: "as the first client of ./juno-data; type help for its commands" },
       { input: "< commands.txt", brief: "line by line from a file" },
     ],
-    fullDescription: "A prompt for Juno's commands, and for the measurements batch test:N and many test:N.",
+    fullDescription:
+      "A prompt for Juno's commands, and for the measurements batch test:N and many test:N.\nWith a pipe as its input, it exits with 1 if a line was refused.",
   },
 });

@@ -22,6 +22,14 @@ export const replHelp: string = [
   ...promptHelp,
 ].join("\n");
 
+export const hopperAdvice: string =
+  "This prompt runs only the demo's commands. For Hopper, use `juno contract call MODULE CALL` or `juno contract query MODULE EXPRESSION`.";
+
+/** For a line that is no command of the demo. Only the demo's `transfer` has brackets too, and it has an arrow. */
+export function looksLikeHopper(line: string): boolean {
+  return /[([]/.test(line) && !line.includes("->");
+}
+
 /** First words of a line, as Tab completes them. */
 const firstWords: readonly string[] = [
   ...commandWords.map((word) => (word === "transfer" ? "transfer(" : word === "ObserveAccounts" ? word : `${word} `)),

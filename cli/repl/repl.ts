@@ -1,5 +1,7 @@
 /** The prompt of `juno repl`, at a terminal or line by line on a pipe. */
+
 import { createInterface, type Interface } from "node:readline";
+import { styleText } from "node:util";
 import type { JunoClient } from "../../client/client.ts";
 import { runFlood } from "../../client/flood.ts";
 import { ReadOnly, RequestTaken, StillPending } from "../../client/job.ts";
@@ -10,10 +12,10 @@ import { plainReason } from "../plain-reason.ts";
 import { visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 import { noticeWhileWaiting, waitingFor } from "../waiting-notice.ts";
-import { decodedInput } from "./decoded-input.ts";
+import { pipedLines } from "./decoded-input.ts";
 import { floodLines, floodTitle, parseFlood } from "./flood.ts";
 import { historyLinesMax, readHistory, writeHistory } from "./history-file.ts";
-import { applicationHelp, complete, replHelp } from "./repl-words.ts";
+import { applicationHelp, complete, hopperAdvice, looksLikeHopper, replHelp } from "./repl-words.ts";
 
 export type ReplOptions = {
   readonly client: JunoClient;
@@ -23,8 +25,6 @@ export type ReplOptions = {
   readonly talk: NodeJS.WriteStream;
   /** Whether a person types; otherwise each line is printed before its result. */
   readonly terminal: boolean;
-  /** The environment variable NO_COLOR. */
-  readonly noColor: string | undefined;
   /** The file that keeps typed lines; without it they are not kept. */
   readonly historyFile?: string;
 };
@@ -43,12 +43,10 @@ type Session = {
 
 /** Runs until the input ends, `exit`, or Ctrl-C on an empty line. Returns whether every line succeeded. */
 export async function runRepl(options: ReplOptions): Promise<boolean> {
-  const colour = options.terminal && (options.noColor === undefined || options.noColor === "");
-  const codes = { red: 31, green: 32 };
   const session: Session = {
     options,
     accounts: new Set(),
-    paint: (name, text) => (colour ? `\u001b[0;${codes[name]}m${text}\u001b[0m` : text),
+    paint: (colour, text) => (options.terminal ? styleText(colour, text, { stream: options.output }) : text),
     running: undefined,
     failed: false,
   };
@@ -80,7 +78,7 @@ function dropLine(prompt: Interface, output: NodeJS.WritableStream): void {
 
 function openPrompt({ options, accounts, paint }: Session): Interface {
   const { input, output, terminal, historyFile } = options;
-  if (!terminal) return createInterface({ input: decodedInput(input), terminal: false });
+  if (!terminal) return pipedLines(input);
   const prompt = createInterface({
     input,
     output,
@@ -145,6 +143,7 @@ async function runCommand(session: Session, line: string): Promise<void> {
     session.failed = true;
     const caret = `${" ".repeat(promptText.length + parsed.position)}^\n`;
     output.write(`${caret}${parsed.text}\n${parsed.hint === "" ? "" : `${parsed.hint}\n`}`);
+    if (looksLikeHopper(line)) output.write(`${hopperAdvice}\n`);
     return;
   }
   await cancellable(session, async (signal) => {
@@ -160,9 +159,9 @@ async function runCommand(session: Session, line: string): Promise<void> {
 }
 
 async function flooding(session: Session, flood: { readonly batched: boolean; readonly count: number }): Promise<void> {
-  const { output, talk, client, noColor } = session.options;
+  const { output, talk, client } = session.options;
   output.write(`${floodTitle(flood)}\n`);
-  const progress = createProgress(talk, "commands", noColor);
+  const progress = createProgress(talk, "commands");
   const work = async (signal: AbortSignal): Promise<void> => {
     try {
       const report = await runFlood(client, flood, signal, progress.update);

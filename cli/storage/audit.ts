@@ -32,7 +32,7 @@ const progressLineMs = 10_000;
 export async function audit(this: Context, flags: AuditFlags, ...paths: string[]): Promise<void> {
   const ledger = await ledgerToAudit(this, flags, paths, flags.engine);
   if (ledger === undefined) return;
-  const progress = createProgress(this.process.stderr, "entries", this.process.env.NO_COLOR, progressLineMs);
+  const progress = createProgress(this.process.stderr, "entries", progressLineMs);
   const { engine, threads = usableProcessors() } = flags;
   const ofLog = await auditInParallel({ ...ledger, engine, threads, onProgress: progress.update });
   const report = ofLog.ok ? (badState(ledger) ?? ofLog) : ofLog;
@@ -71,7 +71,7 @@ async function auditOrigin(
     const loaded = await loadForReplay(application, old.value.genesis);
     if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
   }
-  const progress = createProgress(stderr, "entries", env.NO_COLOR);
+  const progress = createProgress(stderr, "entries");
   const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
   const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning }).catch(
     (error: Error) => error,

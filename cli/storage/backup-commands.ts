@@ -46,7 +46,7 @@ export const backupCommand: Command<Context> = buildCommand<BackupFlags, [string
   },
 });
 
-const { clients: _, dir: _dir, rules: _rules, ...founding } = foundingFlags;
+const { clients: _, dir: _dir, ...founding } = foundingFlags;
 
 export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, string[], Context>({
   loader: async () => (await import("./recover.ts")).recover,
@@ -77,10 +77,15 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
-      tls: { kind: "boolean", brief: "Encrypt all links; default: as in the old cluster", optional: true },
+      tls: {
+        kind: "boolean",
+        brief: "Encrypt all links; default: if the old cluster did, or other machines connect",
+        optional: true,
+      },
       genesis: {
         ...genesisFlag,
-        brief: "The old cluster's genesis; default: the one that its nodes' config.toml names",
+        brief:
+          "The old cluster's genesis, whose neighbouring folders carry over; default: the one that its nodes' config.toml names",
       },
     },
     aliases: { n: "nodes" },
@@ -98,6 +103,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
     brief: briefs.recover,
     customUsage: [
       { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
+      { input: "monday.sqlite --genesis juno-data/genesis.json --dir restored", brief: "from a backup alone" },
     ],
     fullDescription:
       "Keeps the last log entry, the state, the clients and the admins, and creates new validators. Changes nothing in the old folders.\n" +

@@ -40,7 +40,7 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
   const source = sourceOf(config === undefined ? configOf(dir, node) : { ok: true, value: config }, env);
   if (!source.ok) return fail(this, exitCodes.usage, source.reason);
   const { name, data, genesisFile, genesis, clusterId: cluster } = source.value;
-  const progress = createProgress(stderr, "entries", env.NO_COLOR);
+  const progress = createProgress(stderr, "entries");
   try {
     const [store, checkpoint] = [join(data, "ledger.sqlite"), join(data, "checkpoint")];
     const bytes = encodeGenesis(genesis);
@@ -59,10 +59,11 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
     }
     const state = stateIndex === 0 ? "" : `, and the state at index ${stateIndex}`;
     stdout.write(`${target}: entries ${first} to ${last}${state}; ${megabytes(statSync(target).size)}\n`);
-    if (last < stored)
-      stderr.write(
-        `warning: the backup lacks ${spansText([{ first: last + 1, last: stored }])}, for which ${name} has no commit certificate yet. Clients may have had their answers: back up again while the cluster runs\n`,
-      );
+    if (last < stored) {
+      const lacking = `${spansText([{ first: last + 1, last: stored }])}, for which ${name} has no commit certificate yet`;
+      const advice = "Clients may have had their answers: back up again while the cluster runs";
+      return fail(this, exitCodes.failed, `the backup is incomplete: it lacks ${lacking}. ${advice}`);
+    }
     stderr.write(`Next: ${commandLine("audit", file, "--genesis", genesisFile)}\n`);
   } catch (error) {
     progress.finish();

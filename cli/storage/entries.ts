@@ -1,8 +1,9 @@
 /** `juno entries`: lists the commands in the log with their times and results, from a gateway. */
 
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
+import { entriesPerPageMax, pageBytesMax } from "../../gateway/limits.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
-import { queryOf } from "../../sdk/events.ts";
+import { type EntryFilter, queryOf } from "../../sdk/events.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
 import { currencyIn, readableCall, readableResult } from "../../sdk/readable-outcome.ts";
@@ -10,7 +11,6 @@ import type { Entry, PublishedModule } from "../../sdk/types.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
 import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
 
@@ -28,35 +28,38 @@ type Page = { entries: Entry[]; last: number; next: number; timedUpTo?: number; 
 
 type Named = Entry & { readonly clientName?: string | undefined };
 
-const pageSize = 1000;
 const titles = ["index", "time", "client", "command", "ok", "result", "client_name"];
 
-/** Prints nothing before it has all entries, so that a failure leaves no file that looks complete. */
+/** Prints each page as it arrives. */
 export async function listEntries(this: Context, flags: EntriesFlags): Promise<void> {
   const { stdout, stderr } = this.process;
   const gateway = gatewayOf(flags, stderr);
   if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
   const { output, bom } = flags;
-  using spool = openSpool<string>();
+  let hasBegun = false;
   let count = 0;
   const warned = new Set<string>();
   try {
-    if (output === "csv") spool.add(csvOf([titles], bom));
     const show = output === "csv" || output === "table" ? await readableEntries(gateway.value) : undefined;
     for await (const { entries: listed, warnings = [] } of pagesOf(gateway.value, flags)) {
       const entries: Named[] = [];
       for (const entry of listed) entries.push((await show?.(entry)) ?? entry);
       for (const warning of warnings) warned.add(warning);
-      if (output === "csv") spool.add(csvOf(entries.map(cellsOf), false));
-      else spool.add(entries.map((entry) => textOf(entry, output, count++ === 0)).join(""));
+      const pieces =
+        output === "csv"
+          ? [hasBegun ? "" : csvOf([titles], bom), csvOf(entries.map(cellsOf), false)]
+          : entries.map((entry) => textOf(entry, output, count++ === 0));
+      await printPieces(stdout, output, [pieces.join("")]);
+      hasBegun = true;
     }
-    if (output === "json") spool.add(count === 0 ? "[]\n" : "\n]\n");
+    if (output === "json") stdout.write(count === 0 ? "[]\n" : "\n]\n");
   } catch (error) {
+    // Otherwise a saved listing would look complete. The line is no JSON, so programs fail on it too.
+    if (hasBegun) stdout.write(`${output === "json" ? "\n" : ""}INCOMPLETE: the listing failed here\n`);
     const { code, message } = stopOf(error);
     return fail(this, code, `${message}${isGone(error) ? "; start there with --from, or ask another gateway" : ""}`);
   }
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
-  await printPieces(stdout, flags.output, spool.values());
 }
 
 /** Gives the texts of a contract's entry dates, members' names and decimals. */
@@ -85,13 +88,23 @@ async function readableEntries(gateway: Gateway): Promise<(entry: Entry) => Prom
 async function* pagesOf(gateway: Gateway, { from = 1, ...flags }: EntriesFlags): AsyncGenerator<Page> {
   const { index: end } = await gateway.json<{ index: number }>("/v1/modules");
   const filter = { ...flags, text: true, timed: true, reports: false, typed: true };
-  for (let next = from; ; ) {
-    const page = await gateway.json<Page>(`/v1/entries${queryOf({ from: next, limit: pageSize }, filter)}`);
+  if (from < 0) return yield* await newestPages(gateway, -from, filter);
+  for (let next = from; ;) {
+    const page = await gateway.json<Page>(`/v1/entries${queryOf({ from: next, limit: entriesPerPageMax }, filter)}`);
     yield page;
     // A page does not move on if only validators' reports are left, which may have no time yet.
     if (page.next > end || (page.next === next && page.last >= end)) return;
     next = page.next;
   }
+}
+
+/** Oldest first. The gateway stops reading backwards when its answer is large enough, so there may be several. */
+async function newestPages(gateway: Gateway, count: number, filter: EntryFilter, before?: number): Promise<Page[]> {
+  const range = `${queryOf({ from: -count, limit: count }, filter)}${before === undefined ? "" : `&before=${before}`}`;
+  const page = await gateway.json<Page>(`/v1/entries${range}`);
+  const { entries } = page;
+  if (entries.length === count || JSON.stringify(entries).length <= pageBytesMax) return [page];
+  return [...(await newestPages(gateway, count - entries.length, filter, entries[0]?.index)), page];
 }
 
 function cellsOf({ index, time, client, command, ok, text, clientName }: Named): CsvCell[] {

@@ -1,6 +1,7 @@
 /** The verbs for reading and checking the ledger, with their flags and help texts. Each verb's code is loaded when it is called. */
 
 import { buildCommand, type Command } from "@stricli/core";
+import { entriesPerPageMax } from "../../gateway/limits.ts";
 import { engineNames } from "../../pools/engine.ts";
 import { applicationFlag } from "../cluster/application-flag.ts";
 import type { Context } from "../context.ts";
@@ -30,7 +31,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
         kind: "parsed",
         parse: pathOf,
         brief:
-          "For a recovered cluster: a stopped node's folder from the previous cluster, to check that this one continues it",
+          "For a recovered cluster: a stopped node's folder or a backup from the previous cluster, to check that this one continues it",
         placeholder: "folder",
         optional: true,
         variadic: true,
@@ -43,7 +44,8 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
       engine: {
         kind: "enum",
         values: engineNames,
-        brief: "How signatures are checked: simd checks them in batches; noble, the reference, checks them one by one",
+        brief:
+          "How signatures are checked: simd checks them in batches; noble, the reference, checks them one by one, about 100 times slower",
         default: "simd",
       },
       threads: {
@@ -84,6 +86,12 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
 const optionalText = (brief: string, placeholder: string) =>
   ({ kind: "parsed", parse: textOf, brief, placeholder, optional: true }) as const;
 
+function firstEntryOf(text: string): number {
+  const value = /^-?\d{1,15}$/.test(text) ? Number(text) : 0;
+  if (value !== 0 && value >= -entriesPerPageMax) return value;
+  throw new RangeError(`must be a log index, or -1 to -${entriesPerPageMax} for the newest commands`);
+}
+
 export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], Context>({
   loader: async () => (await import("./entries.ts")).listEntries,
   parameters: {
@@ -91,8 +99,8 @@ export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], C
       ...gatewayFlags,
       from: {
         kind: "parsed",
-        parse: wholeNumberIn(1, Number.MAX_SAFE_INTEGER),
-        brief: "The first log index; default: 1",
+        parse: firstEntryOf,
+        brief: "The first log index; default: 1. --from=-10 lists the newest ten commands",
         placeholder: "index",
         optional: true,
       },
@@ -112,15 +120,19 @@ export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], C
   docs: {
     brief: briefs.entries,
     customUsage: [
+      { input: "--from=-10", brief: "the newest ten commands" },
       { input: "--since 2026-03-01 --until 2026-03-31 -o csv", brief: "those of March, for a spreadsheet" },
     ],
   },
 });
 
-export const receiptCommand: Command<Context> = buildCommand<GatewayFlags, [number], Context>({
+/** A receipt is of one entry, so it cannot be old. */
+const { stale: _stale, ...receiptFlags } = gatewayFlags;
+
+export const receiptCommand: Command<Context> = buildCommand<Omit<GatewayFlags, "stale">, [number], Context>({
   loader: async () => (await import("./receipt.ts")).receipt,
   parameters: {
-    flags: gatewayFlags,
+    flags: receiptFlags,
     positional: {
       kind: "tuple",
       parameters: [{ parse: wholeNumberIn(1, Number.MAX_SAFE_INTEGER), brief: "A log index", placeholder: "index" }],
@@ -145,11 +157,6 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
         placeholder: "file",
         optional: true,
       },
-      strict: {
-        kind: "boolean",
-        brief: "Refuse a receipt without a result, or a Juno 0.3 receipt signed by only one of 2 or 3 validators",
-        optional: true,
-      },
       with: {
         kind: "parsed",
         parse: pathOf,
@@ -172,6 +179,7 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
   docs: {
     brief: briefs.verify,
     customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
-    fullDescription: "Exits with 0 if the receipt is valid, even if it shows a refusal, and with 5 if it is not.",
+    fullDescription:
+      "Exits with 0 if the receipt shows a success, with 1 if it shows a refusal, and with 5 if it is not valid.",
   },
 });

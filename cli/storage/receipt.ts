@@ -17,11 +17,12 @@ export async function printReceipt(context: Context, gateway: Gateway, index: nu
   const { stdout, stderr } = context.process;
   try {
     const found = await gateway.json<EntryReceipt>(`/v1/entries/${index}/receipt`);
+    if ("proof" in found) {
+      const why = "validators report no result before rules 4, nor of their own latest reports";
+      const instead = `/v1/entries/${index}/proof shows only that it is in the log`;
+      return fail(context, exitCodes.failed, `no receipt for entry ${index}: ${why}; ${instead}`);
+    }
     stdout.write(`${JSON.stringify(found)}\n`);
-    if ("proof" in found)
-      stderr.write(
-        `warning: this proves entry ${index}, but not its result or time. It is from before rules 4, or one of the validators' latest reports\n`,
-      );
     stderr.write(`Anyone can check the receipt: ${commandLine("verify", "FILE", "--genesis", "genesis.json")}\n`);
   } catch (error) {
     const advice = isGone(error) ? "; ask a gateway that has kept the earlier entries, with --gateway" : "";

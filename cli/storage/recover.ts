@@ -21,7 +21,7 @@ import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
 import { copyHistory } from "../../gateway/replica/history/copy-history.ts";
 import { openResultsCopies } from "../../gateway/replica/history/results-copy.ts";
-import { eraFolder } from "../../gateway/replica/history/volume-files.ts";
+import { eraFolder, markOf } from "../../gateway/replica/history/volume-files.ts";
 import { isDamage } from "../../ledger/backup/survivor.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -35,7 +35,7 @@ import { runImport } from "../gateway/gateway-history.ts";
 import { visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 
-export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> &
+export type RecoverFlags = Omit<FoundingFlags, "clients"> &
   Omit<MemberChoices, "nodes"> & {
     readonly writable?: boolean;
     readonly tls?: boolean;
@@ -46,22 +46,23 @@ export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> &
 
 export async function recover(this: Context, flags: RecoverFlags, ...paths: string[]): Promise<void> {
   const { stdout, stderr, env } = this.process;
-  const old = findOldCluster(paths, flags.genesis, env);
-  if (!old.ok) return fail(this, exitCodes.usage, old.reason);
-  const application = await loadApplications(old.value.genesis, flags);
+  const found = findOldCluster(paths, flags.genesis, env);
+  if (!found.ok) return fail(this, exitCodes.usage, found.reason);
+  const old = withNearbyCopies(found.value);
+  const application = await loadApplications(old.genesis, flags);
   if (!application.ok) return fail(this, exitCodes.usage, application.reason);
-  const progress = createProgress(stderr, "entries", env.NO_COLOR);
+  const progress = createProgress(stderr, "entries");
   const { verify } = await loadEngine("simd");
   const nodes = flags.nodes ?? flags.hosts?.length ?? nodesDefault;
   const { genesis, ...founding } = flags;
   const onWarning = (text: string): void => void stderr.write(`warning: ${visible(text)}\n`);
   using opened = new DisposableStack();
-  const copiesIn = (data: string) => openResultsCopies(data, clusterIdOf(sha256, old.value.genesis), opened);
+  const copiesIn = (data: string) => openResultsCopies(data, clusterIdOf(sha256, old.genesis), opened);
   const made = await recoverCluster({
     ...founding,
-    ...old.value,
+    ...old,
     application: application.value,
-    replicaCopies: old.value.replicas.flatMap(copiesIn),
+    replicaCopies: old.replicas.flatMap(copiesIn),
     nodes,
     verify,
     onProgress: progress.update,
@@ -73,15 +74,20 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   stdout.write(
     `${[...summary(made.value), ...replacementLines().map(visible), ...keysInForce(made.value)].join("\n")}\n`,
   );
-  const data = old.value.gateway?.config.gateway.data;
-  const reached = Math.max(0, ...(data === undefined ? [] : copiesIn(data)).map(({ last }) => last));
-  if (reached > made.value.index)
-    onWarning(`the gateway has entries up to ${reached}: to keep them, recover again with ${data} as a source`);
   // The successor's own part of the history begins with its module.
   if (application.value !== undefined) await loadApplication(application.value);
-  stdout.write(`${(await carryHistory(this, old.value, made.value)).join("\n")}\n`);
+  stdout.write(`${(await carryHistory(this, old, made.value)).join("\n")}\n`);
   stderr.write(clusterPortsWarning(made.value.layout));
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
+  if (made.value.lost.length > 0) this.process.exitCode = exitCodes.failed;
+}
+
+/** After a fork there are two logs, so only the named sources count: they are the operator's choice between them. */
+function withNearbyCopies(old: OldCluster): OldCluster {
+  const { nearby, ledgers } = old;
+  if (nearby.replicas.some((data) => markOf(data, "forked") !== undefined)) return old;
+  const archives = [...new Set([...old.archives, ...nearby.archives])].filter((file) => !ledgers.includes(file));
+  return { ...old, archives, replicas: [...new Set([...old.replicas, ...nearby.replicas])] };
 }
 
 /** A damaged file does not prevent the recovery. */

@@ -31,7 +31,6 @@ import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 
 export type VerifyFlags = TrustFlags & {
-  readonly strict?: boolean;
   readonly with?: string;
   readonly save?: string;
   readonly output: OutputForm;
@@ -62,15 +61,6 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
     fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}${advice}`);
     return;
   }
-  const { hasEnoughSigners, signedText } = checked.value.trust;
-  if (flags.strict === true && !hasEnoughSigners) {
-    fail(this, exitCodes.verification, `${file}: NOT VALID: signed by ${signedText}, but --strict requires a quorum`);
-    return;
-  }
-  if (flags.strict === true && checked.value.isResultProved === false) {
-    fail(this, exitCodes.verification, `${file}: NOT VALID: it does not prove the result, which --strict requires`);
-    return;
-  }
   const called = interfaceFor(flags.with, checked.value.call?.module);
   if (called?.ok === false) {
     fail(this, exitCodes.usage, called.reason);
@@ -88,6 +78,7 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
   this.process.stdout.write(
     renderItems(flags.output, [verified], () => describe(genesis, configurationFile, verified, reader)),
   );
+  if (!verified.ok) fail(this, exitCodes.failed, `${file} is valid, but shows no success: ${visible(verified.text)}`);
 }
 
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
@@ -133,8 +124,7 @@ function describe(
   reader: Omit<Reader, "members"> & { readonly members: readonly ListedMember[] },
 ): string {
   const { index, trust, query, call, command, client, signedBy = [], ok, text, changes, time } = verified;
-  const label =
-    verified.isResultProved === false ? "WARNING" : verified.repeat ? "REPEAT " : ok ? "result " : "REFUSED";
+  const label = verified.repeat ? "REPEAT " : ok ? "result " : "REFUSED";
   const sent =
     call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(readableArguments(reader, call))}`;
   // Texts of the demo have no types, and the name of an account must stay as it is.
@@ -149,7 +139,7 @@ function describe(
   const hasAmounts = call?.module === booksModule || verified.events?.some(({ module }) => module === booksModule);
   const lines = [
     `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, signed by ${trust.signedText}`,
-    `${trust.hasEnoughSigners ? "trust  " : "WARNING"}  ${trust.restsOnText}`,
+    `trust    ${trust.restsOnText}`,
     configurationFile === undefined
       ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it with --configuration."
       : `         Your configuration is ${configurationFile}.`,

@@ -7,6 +7,7 @@
 
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import {
+  deadKeyIn,
   mayHaveNames,
   type NamedMember,
   namesUsedIn,
@@ -69,6 +70,8 @@ export function encodeCall(
     const reason = `args is missing: give ${bare.name} its arguments as args: {${params}}, or write the call as ${bare.name}(${params})`;
     return { ok: false, reason };
   }
+  const dead = args === undefined ? deadKeyIn(members, command) : undefined;
+  if (dead !== undefined) return { ok: false, reason: dead };
   const findInterface: FindInterface = (name) => {
     const found = find(name);
     return found && interfaceOfModule(found);

@@ -226,11 +226,6 @@ async function fromCluster({ watch }: KnownModules, path: string, isCurrent = fa
     .ask({ path, isCurrent })
     .catch((error: unknown) => (error instanceof Unasked ? error : Promise.reject(error)));
   if (published instanceof Unasked) return notAsked(path);
-  if (published === undefined)
-    return {
-      ok: false,
-      reason: `${path}: no such file, and no node of version 0.3 lists its modules; give the module's file`,
-    };
   const recheck = startRecheck(rulesOf(Math.min(published.rules, newestRules)), published.modules);
   const module = importsAmong(recheck)(path, null);
   const position = recheck.versions.get(path)?.at(-1)?.position;

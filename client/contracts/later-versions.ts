@@ -33,7 +33,7 @@ export function createVersionWatch(ask: AskModules): VersionWatch {
 
 /**
  * A position above that of `known` if the path has a later version. This sees every upgrade that was answered before `askedCount` was
- * `begunAt`. Nodes before version 0.3 report no upgrades. Rejects as `ask` does.
+ * `begunAt`. Rejects as `ask` does.
  */
 export async function newestPosition(watch: VersionWatch, known: Version, begunAt: number): Promise<number> {
   for (;;) {
@@ -49,7 +49,7 @@ export async function newestPosition(watch: VersionWatch, known: Version, begunA
 function askNow(watch: VersionWatch, { path, position }: Version): Promise<number> {
   const newest = watch
     .ask({ path, start: position + 1, isCurrent: true })
-    .then((listed) => listed?.modules.at(-1)?.position ?? position)
+    .then((listed) => listed.modules.at(-1)?.position ?? position)
     .finally(() => {
       question.isOpen = false;
     });

@@ -1,33 +1,36 @@
 /** Gets the sources of published modules, and the rules in force, from f+1 validators. */
-import type { ModuleListing } from "../../state-machine/module-listing.ts";
+import type { ListedModule, ModuleListing } from "../../state-machine/module-listing.ts";
 import type { PublishedSource } from "../../state-machine/recheck.ts";
 import type { JunoClient } from "../client.ts";
 import type { QueryOptions } from "../queries.ts";
 import { showOutcome } from "../shown-outcome.ts";
 
-export type PublishedModules = Omit<ModuleListing, "next" | "modules"> & {
-  readonly modules: readonly PublishedSource[];
+export type PublishedModules = Omit<ModuleListing, "next">;
+
+/** In a listing of one path, nodes of the previous version put a module's true hash and source into `exact`. */
+type Page = Omit<ModuleListing, "modules"> & {
+  readonly modules: readonly (ListedModule & { readonly exact?: Pick<PublishedSource, "hash" | "source"> })[];
 };
 
 /** Which modules are wanted. With `isCurrent`, the answer misses no publication that anyone has a result for. */
 export type ModulesQuestion = Pick<QueryOptions, "isCurrent"> & { readonly path?: string; readonly start?: number };
 
-export type AskModules = (question: ModulesQuestion) => Promise<PublishedModules | undefined>;
+export type AskModules = (question: ModulesQuestion) => Promise<PublishedModules>;
 
 /**
  * All versions of all modules in the order of their publication, from the position `start` on, or the newest one of `path` after all that
- * it imports. Undefined if the nodes are older than version 0.3. Rejects with the signal's reason.
+ * it imports. Rejects with the signal's reason, or if the cluster runs no contracts.
  */
 export async function publishedModules(
   client: Pick<JunoClient, "query">,
   { path, start = 0, ...options }: QueryOptions & ModulesQuestion,
-): Promise<PublishedModules | undefined> {
-  const modules: PublishedSource[] = [];
-  for (let from = start; ; ) {
+): Promise<PublishedModules> {
+  const modules: ListedModule[] = [];
+  for (let from = start; ;) {
     const answer = await client.query(`juno/modules ${from}${path === undefined ? "" : ` ${path}`}`, options);
     const { ok, text } = showOutcome(answer.outcome);
-    if (!ok) return undefined;
-    const page: ModuleListing = JSON.parse(text);
+    if (!ok) throw new Error(text);
+    const page: Page = JSON.parse(text);
     modules.push(...page.modules.map(({ exact, ...module }) => ({ ...module, ...exact })));
     if (page.next === null) return { rules: page.rules, modules, ...(page.underWay && { underWay: page.underWay }) };
     from = page.next;

@@ -1,8 +1,6 @@
 /**
  * Decides whether the client asks for short answers. The wish holds for a whole connection, so it is made only while no command needs
  * its rows and events. If a node learns of its end too late, such a command ignores the short result, and is sent again.
- *
- * Rule  docs/internals/requests.md, Short answers
  */
 import type { AnswerLength } from "../../wire/short-answers.ts";
 import type { Job } from "./command.ts";

@@ -5,7 +5,7 @@
  *
  * Rule  a call uses only the answer to a question that was sent less than `leaseMs` before the call began, or later
  * Rule  at most one question is under way, so slow validators get no more of them
- * Rule  docs/internals/requests.md, Members' names
+ * Rule  docs/internals/requests.md, Queries
  */
 import { whyUnchangeable } from "../../wire/configuration.ts";
 import { askEach, type ConfigurationPoller } from "../../wire/configuration-poll.ts";
@@ -30,7 +30,7 @@ type Question = {
   readonly sentAt: number;
   /** The same by the wall clock, in milliseconds: the monotonic clock stands still while the machine sleeps. */
   readonly sentAtWall: number;
-  /** The index of the configuration, once the validators have answered; 0 from nodes before version 0.13. */
+  /** The index of the configuration, once the validators have answered. */
   index: number | undefined;
 };
 
@@ -108,8 +108,7 @@ function ask({ memberCheck: check, queries }: State, now: number): void {
 
 /**
  * True if enough validators have shown their proofs on their present connection: n-f, or else all that are connected and at least f+1.
- * A change that was forged with the keys of removed validators then meets the true one. Nodes before version 0.13 name no index, but
- * they send each later change on this connection, ahead of their answer to the question.
+ * A change that was forged with the keys of removed validators then meets the true one.
  */
 function hasEnoughReports({ validators, preference, grace }: State, poller: ConfigurationPoller): boolean {
   const connected = [...validators.keys()].filter((node) => preference.connected.has(node));

@@ -7,7 +7,7 @@
 
 /**
  * The most that a number exceeds the last one used: as microseconds, some 8 s. After a process with a wrong clock, numbers may be
- * this far ahead of the time, and programs of earlier versions, which follow their clocks, must wait that long.
+ * this far ahead of the time, and clients that follow their clocks must wait that long.
  */
 const leadMax: number = 2 ** 23;
 /** How far another process's commands under way may be above the last number that took effect. */

@@ -3,7 +3,7 @@
  * number turns out to be used. It believes the (f+1)-th highest answer: an honest validator has seen that number or a higher one,
  * so f liars cannot raise it.
  *
- * Validators of earlier versions do not know the question. If too few answer it, numbers follow the clock.
+ * If too few validators answer, as during an outage, numbers follow the clock.
  */
 import { faultyMax } from "../../wire/quorum.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
@@ -41,7 +41,7 @@ export type Numbering = NumberingParts & {
   lastAsked: number;
 };
 
-/** Milliseconds to wait for answers: validators of earlier versions do not answer if the clock was set back. */
+/** Milliseconds to wait for answers: a first command must not wait long for validators that are down. */
 const patienceMs = 300;
 /** After this many milliseconds without a command, other processes may have used many numbers; at `timeoutScale` 1. */
 export const restMs = 4000;

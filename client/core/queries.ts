@@ -79,8 +79,6 @@ export type Queries = QueryParts & {
   quickest: readonly NodeId[];
   /** After a narrow round has failed, every round asks all validators until this time. */
   wideUntil: number;
-  /** After validators before 0.3 have answered, questions have the plain form until this time. */
-  plainUntil: number;
   /** The highest log index of an agreed result or answer. f+1 validators that lag could otherwise agree on an older state. */
   seenIndex: number;
 };
@@ -93,8 +91,6 @@ const stragglerMs = 20;
 const narrowMs = 200;
 /** A narrow round fails while the log grows, or if a validator lies or is silent. That then delays few queries. */
 const widePauseMs = 5000;
-/** Old validators cost one more round in this time; by then they may have been upgraded. */
-const plainMs = 60_000;
 /** So an answer counts if it takes up to half a minute. */
 const earlierMax = 30;
 /** More entries than a cluster applies while a validator lets a query wait. */
@@ -111,7 +107,6 @@ export function createQueries(parts: QueryParts): Queries {
     waiting: new Set(),
     quickest: [],
     wideUntil: never,
-    plainUntil: never,
     seenIndex: 0,
   };
 }
@@ -183,13 +178,9 @@ export function receiveAnswer(queries: Queries, from: NodeId, frame: Uint8Array,
   return true;
 }
 
-/** True if the outcome answers another process's question. A validator that does not know the form answers with an error: 00. */
+/** True if the outcome answers another process's question. */
 function isForeign({ head }: Round, outcome: Uint8Array): boolean {
-  return head !== undefined && outcome[0] !== 0 && !beginsWithBytes(outcome, head);
-}
-
-function beginsWithBytes(bytes: Uint8Array, head: Uint8Array): boolean {
-  return sameBytes(bytes.subarray(0, head.length), head);
+  return head !== undefined && !sameBytes(outcome.subarray(0, head.length), head);
 }
 
 /** Asks a validator whose connection has just opened. */
@@ -197,11 +188,11 @@ export function askNewcomer({ rounds, numbering }: Queries, node: NodeId): void 
   for (const round of rounds.values()) if (!round.said.has(node)) numbering.send(node, round.frame);
 }
 
-/** The validators have changed: asks the present ones, since answers of removed ones do not count. */
-export function askAgain(queries: Queries, now: number): void {
+/** The configuration is new: asks the present validators. Answers that a removed one has given do not count. */
+export function askAgain(queries: Queries, now: number, isAnyRemoved: boolean): void {
   queries.quickest = [];
   for (const { query } of [...queries.rounds.values()]) beginRound(queries, query, query.atLeast, now);
-  for (const { query } of queries.late.values()) forgetEarlier(queries, query, 0);
+  if (isAnyRemoved) for (const { query } of queries.late.values()) forgetEarlier(queries, query, 0);
 }
 
 /** Begins the queries that wait. Validators drop the queries of a client beyond its window. */
@@ -225,7 +216,7 @@ function beginRound(queries: Queries, query: Query, index: number, now: number, 
   const { rounds, numbering } = queries;
   endRound(queries, query);
   const isBindable = innerQuestionOf(query.question) === undefined && query.question.length < questionBytesMax;
-  const question = isBindable && now >= queries.plainUntil ? bindQuestion(query.question) : query.question;
+  const question = isBindable ? bindQuestion(query.question) : query.question;
   const inner = innerQuestionOf(question);
   const request = nextQueryNumber(numbering);
   const frame = numbering.query(request, index as LogIndex, question);
@@ -276,7 +267,7 @@ function settleRound(queries: Queries, round: Round, newest: Said, now: number):
   const enough = needed > faulty + 1 ? needed : validators - faulty;
   const ofOneIndex = equal.length >= needed ? { equal, index: newest.index } : undefined;
   const agreed = round.query.isCurrent ? currentAgreement(queries, round) : ofOneIndex;
-  if (agreed !== undefined && agreed.index >= round.query.atLeast) finishRound(queries, round, agreed, now);
+  if (agreed !== undefined && agreed.index >= round.query.atLeast) finishRound(queries, round, agreed);
   else if (round !== round.query.round) return;
   else if (round.said.size >= (round.isNarrow ? faulty + 1 : validators)) replaceRound(queries, round, now);
   else if (!round.isNarrow && round.said.size >= enough) {
@@ -308,16 +299,10 @@ function currentAgreement(queries: Queries, { said }: Round): Agreed | undefined
   return undefined;
 }
 
-function finishRound(queries: Queries, { query, head, isNarrow }: Round, { equal, index }: Agreed, now: number): void {
+function finishRound(queries: Queries, { query, head, isNarrow }: Round, { equal, index }: Agreed): void {
   const outcome = equal[0]?.[1].outcome ?? new Uint8Array();
   // A caller that has bound its question itself gets the outcome as it is.
   const added = innerQuestionOf(query.question) === undefined ? head : undefined;
-  if (added !== undefined && !beginsWithBytes(outcome, added)) {
-    queries.plainUntil = now + plainMs;
-    forgetQuery(queries, query);
-    queries.waiting.add(query);
-    return;
-  }
   forgetQuery(queries, query);
   const frames = query.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
   const nodes = equal.map(([node]) => node);

@@ -177,15 +177,17 @@ function followLeader(state: State, leader: NodeId, now: number): void {
 function adoptConfiguration(state: State, now: number): void {
   const { config, validators, matching, preference, queries } = state;
   askSpareAgain(state, "over", now);
+  const before = [...validators];
   validators.clear();
   for (const [node, key] of answeringNodes(newestOf(state).configuration, config.trust)) validators.set(node, key);
+  const isAnyRemoved = before.some(([node, key]) => !sameBytes(key, validators.get(node) ?? new Uint8Array()));
   forgetClaims(matching);
   preference.needed = matching.agreeing;
   preference.named.clear();
   // Nodes may drop commands at a change.
   state.pump.sentUpTo.clear();
   for (const node of preference.connected) repeatTo(state, node);
-  if (queries !== undefined) askAgain(queries, now);
+  if (queries !== undefined) askAgain(queries, now, isAnyRemoved);
 }
 
 function settle(state: State, agreements: readonly Agreement[], now: number): void {

@@ -4,10 +4,10 @@
  */
 
 import { setTimeout } from "node:timers/promises";
+import { base64 } from "@scure/base";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { base64Of } from "../../sdk/base64.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import { checkReceipt, type Receipt } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
@@ -110,7 +110,7 @@ function keepChanges(gathering: Gathering, node: NodeId, frame: Uint8Array): voi
   const before = knowledge();
   receiveProofs(proven, node, frame);
   if (knowledge() === before) return;
-  changes.push(base64Of(frame));
+  changes.push(base64.encode(frame));
   gathering.hasNews = true;
 }
 

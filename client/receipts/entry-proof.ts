@@ -1,7 +1,7 @@
 /** Writes the proof that an entry is committed, for `checkProof`. */
 
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { base64Of } from "../../sdk/base64.ts";
+import { base64 } from "@scure/base";
 import type { Proof } from "../../sdk/check-proof.ts";
 import type { Certificate } from "../../wire/types.ts";
 
@@ -21,7 +21,7 @@ export function entryProof({ index, command, prevHash, terms, leaves }: Stretch,
   }));
   return {
     index,
-    signed: base64Of(command),
+    signed: base64.encode(command),
     prevHash: bytesToHex(prevHash),
     terms,
     leaves: leaves.map((leaf) => bytesToHex(leaf)),

@@ -1,5 +1,5 @@
 /** Asks validators for the signed answers of a receipt, for the client and the gateway. */
-import { base64Of } from "../../sdk/base64.ts";
+import { base64 } from "@scure/base";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { bindQuestion, innerOutcomeOf } from "../../wire/receipt-question.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -17,12 +17,12 @@ export async function askSigned(
 ): Promise<Checked<SignedAnswers>> {
   const answer = await client.query(bindQuestion(question), { ...options, withFrames: true });
   const outcome = innerOutcomeOf(question, answer.outcome);
-  if (outcome === undefined) return { ok: false, reason: "receipts need nodes of version 0.3" };
+  if (outcome === undefined) throw new Error("assert: only answers that name the question count");
   if (outcome.length === 0)
     return { ok: false, reason: "the nodes no longer have the result: prove a row that the command wrote" };
-  const answers = (answer.frames ?? []).map(base64Of);
+  const answers = (answer.frames ?? []).map(base64.encode);
   return {
     ok: true,
-    value: { ...answer, outcome, draft: { version: 1, question: base64Of(question), answers, changes: [] } },
+    value: { ...answer, outcome, draft: { version: 1, question: base64.encode(question), answers, changes: [] } },
   };
 }

@@ -2,6 +2,9 @@
  * The permit for a node's first start: a file next to its key which says that the key has never signed. `juno init` writes it with the
  * key, and the node removes it before it signs. Without the permit a node does not start with an empty store, since it would have
  * forgotten its votes. If `init` has committed the log's first entry (init/first-change.ts), the permit holds that entry.
+ *
+ * Peers cannot repair a lost store: they have its committed entries, but a vote may have reached only a candidate that
+ * is now offline. The opposite marker, "this key has signed", would be lost together with the data.
  */
 
 import { accessSync, constants, existsSync, unlinkSync, writeFileSync } from "node:fs";

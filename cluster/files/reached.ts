@@ -1,6 +1,9 @@
 /**
  * How far a node has come, in a small file next to its key. With it a node notices before it votes that its data folder was restored
  * from an old backup. Peers reveal this later too, but only if they kept a certificate with the node's signature.
+ *
+ * A copy may be newer than this record, and a machine that is rolled back as a whole has an old record too. Such a
+ * node usually rejoins unnoticed once its peers have moved on.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { isTable } from "../../config/settings/layers.ts";

@@ -15,6 +15,15 @@ export type NodeFacts = {
   readonly cluster: string;
 };
 
+/** The histograms that follow a command through a node. */
+const durationHelp: Readonly<Record<string, string>> = {
+  lane_wait_duration: "Each command's wait until its signature is checked.",
+  batch_wait_duration: "On the leader, each checked command's wait until its batch is cut.",
+  commit_duration: "Each batch's time from when it is passed to the log until its commit.",
+  log_sync_duration: "Each write of the log, with its sync.",
+  apply_duration: "The time from the start of applying committed batches until their answers are ready.",
+};
+
 /** Counters with a name of their own; all others are `juno_debug_events_total`. */
 const named: readonly (readonly [string, string, string, string])[] = [
   ["juno_commands_applied_total", "Commands that took effect.", "applier", "applied"],
@@ -104,18 +113,32 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric(
       "juno_thread_busy_seconds_total",
       "counter",
-      "Busy time of an actor thread.",
+      "Busy time of a thread.",
       Object.entries(status.threads ?? {}).map(([thread, seconds]) => [{ thread }, seconds]),
     ),
+    ...loadMetrics(status),
     metric("juno_debug_events_total", "counter", "All other counters; their names may change.", events(counters)),
     ...Object.entries(status.durations ?? {}).map(([name, durations]) =>
-      histogram(`juno_${name}_seconds`, "Durations.", [[{}, durations]]),
+      histogram(`juno_${name}_seconds`, durationHelp[name] ?? "Durations.", [[{}, durations]]),
     ),
     metric("process_cpu_seconds_total", "counter", "Processor time.", one(status.cpuMs / 1000)),
     metric("process_resident_memory_bytes", "gauge", "Memory in use.", one(status.rssBytes)),
     metric("process_uptime_seconds", "gauge", "Time since the start.", one(status.uptimeMs / 1000)),
   ];
   return text.join("");
+}
+
+function loadMetrics({ load }: NodeStatus): string[] {
+  const threads = Object.entries(load?.threads ?? {}).map(([thread, share]): Sample => [{ thread }, share]);
+  const actors = Object.entries(load?.actors ?? {}).map(
+    ([actor, { busy, thread }]): Sample => [{ actor, thread }, busy],
+  );
+  const mailboxes = Object.entries(load?.mailboxes ?? {}).map(([mailbox, share]): Sample => [{ mailbox }, share]);
+  return [
+    metric("juno_thread_busy_ratio", "gauge", "Share of the last seconds in which a thread had work.", threads),
+    metric("juno_actor_busy_ratio", "gauge", "Share of the last seconds in which an actor handled mail.", actors),
+    metric("juno_mailbox_fill_ratio", "gauge", "How full a queue was in the last seconds, on average.", mailboxes),
+  ];
 }
 
 function healthMetrics({ health = [], counters: { store = {} } }: NodeStatus): string[] {

@@ -24,6 +24,8 @@ export type HttpRequest = {
   readonly headers: IncomingHttpHeaders;
   /** Of the connection's other end. */
   readonly address: string | undefined;
+  /** The connection, which may carry many requests. */
+  readonly socket: Socket;
   /** Undefined if the body is longer: the rest is not read then. */
   readonly readBody: (bytesMax: number) => Promise<Uint8Array | undefined>;
   /** Aborts when the caller has gone, or when a closing server needs the answer now. */
@@ -132,18 +134,29 @@ export async function listenHttp(options: Options): Promise<HttpServer> {
 
 /** Idle connections must not keep new callers out: when the last place is taken, the one that has been idle longest is closed. */
 function keepRoom(server: Server): void {
-  const idle = new Set<Socket>();
-  const known = new WeakSet<Socket>();
+  // By the caller's address, since a request over TLS has another socket than its connection.
+  const idle = new Map<string, Socket>();
+  const keyOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`;
   server.on("request", ({ socket }, response) => {
-    if (!known.has(socket)) known.add(socket.once("close", () => idle.delete(socket)));
-    idle.delete(socket);
-    response.once("finish", () => socket.destroyed || idle.add(socket));
+    const key = keyOf(socket);
+    idle.delete(key);
+    response.once("finish", () => socket.destroyed || idle.set(key, socket));
   });
   const closeOldest = (): void => {
     const [oldest] = idle;
-    if (oldest !== undefined) idle.delete(oldest.destroy());
+    oldest?.[1].destroy();
+    if (oldest !== undefined) idle.delete(oldest[0]);
   };
-  server.on("connection", () => server.getConnections((_, count) => count >= server.maxConnections && closeOldest()));
+  let open = 0;
+  server.on("connection", (socket: Socket) => {
+    const key = keyOf(socket);
+    if (++open >= server.maxConnections) closeOldest();
+    idle.set(key, socket);
+    socket.once("close", () => {
+      open--;
+      idle.delete(key);
+    });
+  });
   server.on("drop", closeOldest);
 }
 
@@ -207,6 +220,7 @@ function requestOf(request: IncomingMessage, signal: AbortSignal): HttpRequest {
     // The host of an absolute target replaces the header (RFC 9112, 3.2.2).
     headers: host === undefined ? headers : { ...headers, host },
     address: request.socket.remoteAddress,
+    socket: request.socket,
     readBody: (bytesMax) => readBody(request, bytesMax),
     signal,
   };

@@ -1,4 +1,10 @@
-/** Chooses the layout of threads for a node whose configuration says `auto`. */
+/**
+ * Chooses the layout of threads for a node whose configuration says `auto`.
+ *
+ * With four nodes on two cores, `single` answers a lone command in 0.68 times the time of `packed`, and floods 5 to 8
+ * % faster. But a slow disk or a long contract would delay its votes, and only `spread` can use many cores. No actor's
+ * behaviour depends on the layout, so a cluster can mix them.
+ */
 
 import type { Layout } from "../../config/layouts.ts";
 import type { NodeConfig } from "../../config/node-config.ts";

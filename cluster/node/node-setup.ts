@@ -5,6 +5,7 @@ import { readBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
+import { connectionsEach, flawOfServiceFiles, openFilesLimit } from "../../config/open-files.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 import { heartbeatScale, sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
 import { makeFolder } from "../../ledger/inherit-owner.ts";
@@ -12,6 +13,7 @@ import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import type { NodeSetup } from "../threads/boot.ts";
+import { createTraceBacklog } from "../threads/mail-trace.ts";
 import { layoutFor, placeOf } from "./choose-layout.ts";
 import { chooseBatchDelayMs, chooseVoting } from "./choose-rounds.ts";
 import { flawOfSharing } from "./flaw-of-sharing.ts";
@@ -21,7 +23,8 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
   const identity = readNodeIdentity(config);
   if (!identity.ok) return identity;
   const { genesis, clusterId, secretSeed } = identity.value;
-  const flaw = processNodes > 1 ? flawOfSharing(config, genesis) : undefined;
+  const openFiles = openFilesLimit();
+  const flaw = flawOfServiceFiles(openFiles) ?? (processNodes > 1 ? flawOfSharing(config, genesis) : undefined);
   if (flaw !== undefined) return { ok: false, reason: flaw };
   const application = readBoundApplication(genesis, config.node.application, "[node] application");
   if (!application.ok) return application;
@@ -72,12 +75,19 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
       throughLeaderFrom: chooseVoting(consensus.votesThroughLeader, place),
       batchDelayMs: chooseBatchDelayMs(consensus, place),
       reportEveryMs: sharedReportMs(Math.min(sharing?.timeoutScale ?? 1, consensus.timeoutScale ?? 1)),
+      ...(log.level === "trace" && { traceBacklog: createTraceBacklog() }),
       keepEntries: log.keepEntries,
       archiveFolder: log.archiveFolder,
       mailboxMax: limits.mailboxMax,
       commandsWaitingMax: limits.commandsWaitingMax,
       queueBytesMax: limits.queueBytesMax,
       servedBytesMax: limits.servedBytesMax,
+      connectionsMax: connectionsOf(config, processNodes, openFiles),
     },
   };
+}
+
+/** Whatever the limit is, all peers and a few clients must find a place. */
+function connectionsOf({ peers }: NodeConfig, nodes: number, openFiles: number): number {
+  return Math.max(peers.length + 8, connectionsEach(2 * nodes, nodes * peers.length, openFiles));
 }

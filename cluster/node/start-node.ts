@@ -61,12 +61,14 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
     crew.controls.consensus.catchUp().then(onSnapshot, () => undefined);
     const onKey = (secretSeed: Uint8Array): void => onRestart?.("the node's new key", {}, { secretSeed });
     const stopWatchingKey = onRestart && watchOwnKey(setup, crew.controls, { onNote, onKey });
+    const { status, stopSampling } = statusOf(setup, crew, startedMs);
     let stopping: Promise<void> | undefined;
     return {
       addresses,
       failed: crew.failed,
-      status: statusOf(setup, crew, startedMs),
+      status,
       stop: () => {
+        stopSampling();
         stopWatchingKey?.();
         stopping ??= stopParts(crew, stopMs * stopScale(setup.processNodes));
         return stopping;
@@ -127,7 +129,7 @@ async function startParts(
   const commitIndex = committedPoint(durable)?.index ?? (0 as LogIndex);
   await controls.consensus.load(durable);
   await controls.applier.begin();
-  for (let applied = state.point.index; applied < commitIndex; ) {
+  for (let applied = state.point.index; applied < commitIndex;) {
     applied = await controls.log.replay((applied + 1) as LogIndex, commitIndex);
     await controls.applier.appliedThrough(applied as LogIndex);
     events.onReplay?.(applied, commitIndex);

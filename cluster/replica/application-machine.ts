@@ -68,6 +68,8 @@ type Running = HostedApplication & {
   module: ApplicationModule;
   /** Questions that took too long, each with the time until which it is refused. */
   readonly endless: Map<string, number>;
+  /** True from a timeout that the query may not have caused until the end of its second run. */
+  isSpared: boolean;
   /** True while the time limit runs. */
   isLimited: boolean;
   /** The question that the module is answering. */
@@ -108,6 +110,7 @@ export function createApplicationMachine(options: StateMachineOptions, hosted: H
     version,
     module,
     endless: new Map(),
+    isSpared: false,
     isLimited: false,
     asked: undefined,
     application,
@@ -255,11 +258,11 @@ function answer(own: Running, question: Uint8Array): Outcome {
   for (const [known, until] of endless) if (until < performance.now()) endless.delete(known);
   if (endless.size > 0 && endless.has(textOfBytes(question))) return failed(`Error: ${tooLongText(own)}`);
   if (own.isLimited) return askModule(own, question);
-  let outcome = failed(`Error: ${tooLongText(own)}`);
+  let outcome: Outcome | undefined;
   runLimited(own, () => {
     outcome = askModule(own, question);
   });
-  return outcome;
+  return outcome ?? answer(own, question);
 }
 
 function askModule(own: Running, question: Uint8Array): Outcome {
@@ -272,27 +275,38 @@ function askModule(own: Running, question: Uint8Array): Outcome {
   } finally {
     own.hung?.end();
     own.asked = undefined;
+    own.isSpared = false;
   }
 }
 
-function runLimited(own: Running, queries: () => void): void {
+function runLimited(own: Running, queries: () => void): "spared" | undefined {
+  const msMax = own.queryMsMax ?? stuckMs;
+  const startedAt = performance.now();
+  const before = process.threadCpuUsage();
   own.isLimited = true;
   try {
-    withTimeLimit(own.queryMsMax ?? stuckMs, queries);
+    withTimeLimit(msMax, queries);
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
+    const { user, system } = process.threadCpuUsage(before);
+    const idleMs = performance.now() - startedAt - (user + system) / 1000;
     // The time can also run out between two queries, if the process was suspended.
-    if (own.asked !== undefined) refuseEndless(own, own.asked);
+    if (own.asked !== undefined) endQuery(own, own.asked, idleMs > 0.9 * msMax);
   } finally {
     own.isLimited = false;
   }
+  return own.isSpared ? "spared" : undefined;
 }
 
-function refuseEndless(own: Running, question: Uint8Array): void {
+/** A query that was idle for nearly the whole limit may have been suspended with its process. Only a second run shows that it blocks. */
+function endQuery(own: Running, question: Uint8Array, wasIdle: boolean): void {
   own.hung?.end();
   own.asked = undefined;
-  own.endless.set(textOfBytes(question), performance.now() + refusedMs);
-  own.warn(`${tooLongText(own)}: ${JSON.stringify(applicationText(question).slice(0, 100))}`);
+  own.isSpared = wasIdle && !own.isSpared;
+  if (!own.isSpared) {
+    own.endless.set(textOfBytes(question), performance.now() + refusedMs);
+    own.warn(`${tooLongText(own)}: ${JSON.stringify(applicationText(question).slice(0, 100))}`);
+  }
   // It was stopped at any point, perhaps while it filled a cache.
   rollBack(own, "after a query");
 }

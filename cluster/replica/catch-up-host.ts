@@ -1,8 +1,7 @@
 /**
  * The sockets and files for catching up (consensus/catch-up/), for nodes and gateways. It decides nothing.
  *
- * The connections are its own: a node of version 0.1 closes the one that brings a request for the log, and results of commands must not
- * wait behind entries.
+ * The connections are its own, since results of commands must not wait behind entries.
  */
 
 import { join } from "node:path";

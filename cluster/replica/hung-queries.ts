@@ -66,7 +66,12 @@ export function openHungQueries(file: string, warn: (text: string) => void): Hun
 function startWatcher(file: string, warn: (text: string) => void): Shared {
   const cells = new Int32Array(new SharedArrayBuffer(8));
   const bytes = Buffer.from(new SharedArrayBuffer(versionBytes + questionBytesMax));
-  const worker = new Worker(watcher, { eval: true, execArgv: [], workerData: { file, cells, bytes } });
+  const worker = new Worker(watcher, {
+    name: "juno/query-watch",
+    eval: true,
+    execArgv: [],
+    workerData: { file, cells, bytes },
+  });
   worker.on("error", (error) => {
     watched.delete(file);
     warn(`a slow query could not be noted in ${file}: ${error}`);

@@ -62,6 +62,8 @@ export function createNodeStateMachine(
   const options = {
     sha256,
     demo: demoSource,
+    // Only a founded cluster has its rules before the first entry. Its members are strangers, and the demo's accounts have no owners.
+    beginsWithDemoOff: configuration.rules >= 7,
     signatures: { cluster, verify },
     ...membersOf(configuration),
     rules: rulesOf(configuration.rules),

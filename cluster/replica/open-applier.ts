@@ -49,7 +49,7 @@ export type OpenApplier = {
 
 const repairedText =
   "has some rows twice, because of a bug in Juno 0.2 and 0.3; each is read once, and the state is right. " +
-  "Before you add a node or a gateway, see docs/operating/upgrading.md, Wrong checkpoints";
+  "Before you add a node or a gateway, see docs/operating/recovery.md, Wrong checkpoints";
 
 /** Undefined if the log lacks its first entries, and no certified state takes their place. Throws `MissingApplication`. */
 export function openApplier(options: ApplierOptions): OpenApplier | undefined {

@@ -37,7 +37,7 @@ export type CertifiedState = {
   readonly originHead: Uint8Array | undefined;
 };
 
-/** Validators of version 0.1 report the SHA-256 of all bytes, under this number. */
+/** Logs of version 0.1 have reports of the SHA-256 of all bytes, under this number. */
 const plainFormat = 1;
 /** A state begins with its index and chain hash. */
 const placeBytes = 40;

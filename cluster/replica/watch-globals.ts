@@ -38,9 +38,8 @@ export function watchClockAndRandomness(onCall: OnCall): Disposable {
   watch(performance, "now", "performance.now()");
   watch(Date, "now", "Date.now()");
   restoring.use(spy(globalThis, "Date", (args) => args.length === 0 && onCall("new Date()")));
-  // Node.js 24 lacks it.
-  const now: object | undefined = Reflect.get(globalThis, "Temporal")?.Now;
-  if (now !== undefined) for (const key of temporalClocks) watch(now, key, `Temporal.Now.${key}()`);
+  // Some builds of Node.js 26 lack it, such as conda-forge's.
+  if ("Temporal" in globalThis) for (const key of temporalClocks) watch(Temporal.Now, key, `Temporal.Now.${key}()`);
   return restoring;
 }
 

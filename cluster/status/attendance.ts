@@ -1,6 +1,5 @@
 /** Finds out from nodes' statuses which validators vote, and whether the cluster commits. `juno status` and `/v1/cluster` both ask here. */
 
-import { isThroughLeader } from "../../consensus/votes.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import { connectedValidators, isLinked } from "../http/readiness.ts";
 import { brokenAmong, crashesTolerated, cutOffAmong, type Links, without } from "./hubs.ts";
@@ -28,8 +27,8 @@ export type Attendance = {
   readonly brokenLinks: readonly (readonly [number, number])[];
   /** How many more validators may crash; negative if the cluster has stopped. */
   readonly faultsLeft: number;
-  /** Why the cluster has stopped. With "old leaders", version 0.12 would commit over the same links. */
-  readonly stop: "too few" | "no hub" | "old leaders" | "stalled" | undefined;
+  /** Why the cluster has stopped. */
+  readonly stop: "too few" | "no hub" | "stalled" | undefined;
 };
 
 /** Peers dial a node again at least once a second, so its links say nothing this soon after it has begun to listen. */
@@ -48,9 +47,8 @@ export function attendanceOf({ validators, statuses, down, connected = [], late 
   const found = { running, cutOff, brokenLinks: brokenAmong(without(links, cutOff)) };
   const tolerated = crashesTolerated(links);
   if (tolerated < 0) {
-    if (running.length - cutOff.length < quorum) return { ...found, faultsLeft: tolerated, stop: "too few" };
-    const hasHub = links.neighbours.values().some((linked) => linked.size >= quorum);
-    return { ...found, faultsLeft: tolerated, stop: hasHub ? "old leaders" : "no hub" };
+    const stop = running.length - cutOff.length < quorum ? "too few" : "no hub";
+    return { ...found, faultsLeft: tolerated, stop };
   }
   // Commands also wait at a node that has a fault of its own. They prove a stop only if the rest are too few for a quorum.
   const stalled = statuses.filter(({ id, stalledMs }) => stalledMs !== undefined && !cutOff.includes(id));
@@ -104,20 +102,5 @@ function linksAmong(running: readonly number[], statuses: readonly NodeStatus[],
       neighbours.get(peer.id)?.delete(id);
     }
   }
-  const old = new Set(statuses.filter(isBeforeHubs).map(({ id }) => id));
-  const votesThroughLeader = (id: number): boolean => {
-    const status = byId.get(id);
-    return status === undefined || isThroughLeader(status.throughLeaderFrom ?? 0, validators);
-  };
-  return {
-    quorum: quorumOf(validators),
-    neighbours,
-    passesCertificates: (leader, follower) =>
-      !old.has(leader) || (votesThroughLeader(leader) && votesThroughLeader(follower)),
-  };
-}
-
-/** Before version 0.12, a leader passes certificates only to followers that vote through it. */
-function isBeforeHubs({ version = "" }: NodeStatus): boolean {
-  return /^0\.(\d|10|11)\./.test(version);
+  return { quorum: quorumOf(validators), neighbours };
 }

@@ -2,6 +2,7 @@
 
 import { isTable } from "../../config/settings/layers.ts";
 import { junoVersion } from "../../config/version.ts";
+import type { ThreadTime } from "../../pools/pool-times.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
 import type { NodeSetup } from "../threads/boot.ts";
@@ -9,35 +10,79 @@ import type { Crew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
 import { expiryOf } from "../tls/expiry.ts";
 import { type ActorAnswers, askingOf } from "./actor-answers.ts";
+import { mailboxShares } from "./bottleneck.ts";
 import { type Durations, type MailboxStatus, memberships, type NodeStatus, type Wanted } from "./node-status.ts";
+import { addSample, type LoadSample, loadOf, mapValues } from "./recent-load.ts";
 
 const version = junoVersion();
 
 /** How long a brief status waits for an actor: half of what the launcher allows for the whole status. */
 const actorMs = 250;
 
-/**
- * To be called once the node has replayed its log. The returned function gives the node's status; the hash of a large state, which
- * "everything" includes, takes seconds.
- */
-export function statusOf(
-  setup: NodeSetup,
-  { controls, busySeconds }: Pick<Crew, "controls" | "busySeconds">,
-  startedMs: number,
-): (wanted?: Wanted) => Promise<NodeStatus> {
+/** A busy node samples its queues this often. An idle one saves the work: the checks for stuck actors sample it often enough. */
+const sampleMs = 1_000;
+/** A node is busy if its actors have spent this share of the time on mail. */
+const busyShareMin = 0.05;
+
+export type StatusSource = {
+  /** The hash of a large state, which "everything" includes, takes seconds. */
+  readonly status: (wanted?: Wanted) => Promise<NodeStatus>;
+  /** To be called before the actors stop. */
+  readonly stopSampling: () => void;
+};
+
+type Observed = Pick<Crew, "controls" | "busySeconds" | "actorSeconds">;
+
+/** To be called once the node has replayed its log. */
+export function statusOf(setup: NodeSetup, crew: Observed, startedMs: number): StatusSource {
+  const { controls, busySeconds, actorSeconds } = crew;
   const replayedMs = performance.now();
   const ask = askingOf(controls);
-  const statusFrom = (answers: ActorAnswers): NodeStatus => ({
-    ...nodeStatus(setup, startedMs, answers),
-    sinceReplayMs: Math.round(performance.now() - replayedMs),
-    threads: busySeconds(),
-  });
-  return async (wanted = "everything") => {
+  let samples: readonly LoadSample[] = [];
+  const statusFrom = (answers: ActorAnswers): NodeStatus => {
+    const status = nodeStatus(setup, startedMs, answers);
+    const times = threadTimesIn(answers);
+    // This thread reads the times of the actors' threads itself, so these are up to date even if an actor does not answer.
+    const threads = { ...mapValues(times, ({ busyMs }) => busyMs / 1000), ...busySeconds() };
+    const now = { atMs: performance.now(), threads, actors: actorSeconds(), mailboxes: mailboxShares(status) };
+    samples = addSample(samples, now);
+    return {
+      ...status,
+      sinceReplayMs: Math.round(now.atMs - replayedMs),
+      threads,
+      threadsCpuMs: mapValues(times, ({ cpuMs }) => cpuMs),
+      load: loadOf(samples, now),
+    };
+  };
+  const status: StatusSource["status"] = async (wanted = "everything") => {
     if (wanted === "brief") return statusFrom(await ask(actorMs));
     const { index, hash } = await controls.applier.stateHash(0 as LogIndex);
     // The rest is asked afterwards, so that no index in it is behind the state.
     return { ...statusFrom(await ask()), appliedIndex: index, stateHash: hash };
   };
+  const sample = (): void => {
+    const last = samples.at(-1);
+    if (last === undefined || performance.now() - last.atMs >= sampleMs / 2) status("brief").catch(() => undefined);
+  };
+  sample();
+  const timer = whileBusy(crew, sample);
+  return { status, stopSampling: () => clearInterval(timer) };
+}
+
+/** Calls `sample` after each `sampleMs` in which the node was busy. It wakes no actor to find that out. */
+function whileBusy({ actorSeconds }: Observed, sample: () => void): NodeJS.Timeout {
+  const totalMs = (): number => 1000 * Object.values(actorSeconds()).reduce((sum, { busy }) => sum + busy, 0);
+  let beforeMs = totalMs();
+  const timer = setInterval(() => {
+    const nowMs = totalMs();
+    if (nowMs - beforeMs >= busyShareMin * sampleMs) sample();
+    beforeMs = nowMs;
+  }, sampleMs);
+  return timer.unref();
+}
+
+function threadTimesIn({ actors }: ActorAnswers): Record<string, ThreadTime> {
+  return Object.assign({}, ...actorNames.map((name) => actors[name].threadTimes));
 }
 
 function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, stuck }: ActorAnswers): NodeStatus {
@@ -68,7 +113,6 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     checkpointIndex: numberOf(facts.checkpointIndex),
     uptimeMs: Math.round(performance.now() - startedMs),
     cpuMs: Math.round((cpu.user + cpu.system) / 1000),
-    threadsCpuMs: Object.assign({}, ...actorNames.map((name) => actors[name].threadsCpuMs)),
     rssBytes: process.memoryUsage.rss(),
     ...(facts.allocatedBytes ? { allocatedBytes: numberOf(facts.allocatedBytes) } : {}),
     mailboxes: mailboxesOf(setup, actors),
@@ -92,6 +136,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     ...configurationIn(facts),
     ...(Array.isArray(facts.quotas) && facts.quotas.length > 0 ? { quotas: facts.quotas } : {}),
     ...(facts.recentHandOvers ? { recentHandOvers: numberOf(facts.recentHandOvers) } : {}),
+    ...(facts.isAbstaining === true && { isAbstaining: true }),
     ...(facts.clockAheadMs ? { clockAheadMs: numberOf(facts.clockAheadMs) } : {}),
     ...(facts.stalledMs ? { stalledMs: numberOf(facts.stalledMs) } : {}),
     ...(facts.sinceCommitMs === undefined ? {} : { sinceCommitMs: numberOf(facts.sinceCommitMs) }),

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { socketPath } from "../../transport/socket-path.ts";
 import type { Wanted } from "./node-status.ts";
 
-/** A reader sends one of these at once. Nodes before 0.3 know only the first, and their readers send nothing for the second. */
+/** A reader sends one of these at once. */
 export const requests: Readonly<Record<Wanted, string>> = { brief: "brief\n", everything: "everything\n" };
 
 /** The path of the control socket of the node with this data folder. */

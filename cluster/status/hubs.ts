@@ -1,14 +1,12 @@
 /**
  * Computes from the links between validators whether they can commit. A hub is a validator with links to a quorum that
- * includes itself, and only a hub can lead. Source: docs/operating/monitoring.md, Broken links.
+ * includes itself, and only a hub can lead. Source: docs/internals/consensus.md, Broken links.
  */
 
 export type Links = {
   readonly quorum: number;
   /** For each validator that can vote: itself, and those with which it has connections in both directions. */
   readonly neighbours: ReadonlyMap<number, ReadonlySet<number>>;
-  /** False if the follower has to collect a quorum of votes itself under this leader. */
-  readonly passesCertificates: (leader: number, follower: number) => boolean;
 };
 
 /** Up to this many validators, every combination of crashes is tried: at most about a thousand. */
@@ -30,15 +28,9 @@ export function crashesTolerated(links: Links): number {
   return crashes;
 }
 
-/** The votes that this leader would have beyond a quorum. A follower votes to commit once a quorum has acknowledged. */
-function marginOf({ quorum, neighbours, passesCertificates }: Links, leader: number): number {
-  const followers = neighbours.get(leader) ?? new Set<number>();
-  const acknowledgementsAt = (follower: number): number =>
-    passesCertificates(leader, follower)
-      ? followers.size
-      : [...followers].filter((id) => neighbours.get(follower)?.has(id)).length;
-  const heard = [...followers].map(acknowledgementsAt).sort((a, b) => b - a);
-  return heard.filter((count, place) => count > place).length - quorum;
+/** The votes that this leader would have beyond a quorum. */
+function marginOf({ quorum, neighbours }: Links, leader: number): number {
+  return (neighbours.get(leader)?.size ?? 0) - quorum;
 }
 
 /** True if a leader can commit after any `crashes` of the candidates have crashed. */

@@ -6,6 +6,7 @@ import type { Standing } from "../../consensus/catch-up/catch-up.ts";
 import type { ClientUse } from "../../hopper/run/quota.ts";
 import type { Difference } from "../files/left-file.ts";
 import type { Reached } from "../files/reached.ts";
+import type { Load } from "./bottleneck.ts";
 import type { Health } from "./health.ts";
 
 /** Indices and counts are since the node's start or from its log; times are in milliseconds. */
@@ -22,7 +23,7 @@ export type NodeStatus = {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
-  /** The first entry that is still in its log; absent before version 0.2. */
+  /** The first entry that is still in its log. */
   readonly logFrom?: number;
   /** Chain hash at the commit index, in hex. */
   readonly logHash: string;
@@ -31,11 +32,11 @@ export type NodeStatus = {
   /** The last checkpoint at which validators agreed with this node's state; 0 before the first. */
   readonly checkpointIndex: number;
   readonly uptimeMs: number;
-  /** Since it has replayed its log, and accepts connections; absent during the start, and before version 0.12. */
+  /** Since it has replayed its log, and accepts connections; absent during the start. */
   readonly sinceReplayMs?: number;
-  /** Since its commit index last rose; absent if it has not since the replay, and before version 0.12. */
+  /** Since its commit index last rose; absent if it has not since the replay. */
   readonly sinceCommitMs?: number;
-  /** Present once commands have waited at this validator for long, and it has committed nothing meanwhile; absent before version 0.12. */
+  /** Present once commands have waited at this validator for long, and it has committed nothing meanwhile. */
   readonly stalledMs?: number;
   /** Processor time of all threads. */
   readonly cpuMs: number;
@@ -60,11 +61,13 @@ export type NodeStatus = {
   readonly rules?: number;
   /** Hand-overs that late commands have caused in the last minutes, if any. */
   readonly recentHandOvers?: number;
+  /** Present while the validator acknowledges no entries, which lasts until the next term. */
+  readonly isAbstaining?: boolean;
   /** Present while the validator holds back its clock, which is this far ahead. */
   readonly clockAheadMs?: number;
   /** From rules 4 on: the bytes that clients have added to the state, for those that are closest to their quotas, the closest first. */
   readonly quotas?: readonly ClientUse[];
-  /** How it gets the entries that it lacks; absent during the start, and before version 0.3. */
+  /** How it gets the entries that it lacks; absent during the start. */
   readonly catchUp?: Standing;
   /** When its TLS certificate or the authority's expires, since 1970; absent without TLS. */
   readonly tlsExpiresMs?: number;
@@ -80,14 +83,16 @@ export type NodeStatus = {
   readonly layout?: Layout;
   /** Why the node has this layout, as a clause. */
   readonly layoutReason?: string;
-  /** The number of validators from which on it votes through the leader; 0 for never. Absent before version 0.10, like the next field. */
+  /** The number of validators from which on it votes through the leader; 0 for never. */
   readonly throughLeaderFrom?: number;
   /** The value that the node uses, which it may have chosen itself. */
   readonly batchDelayMs?: number;
-  /** Seconds that each thread of actors was busy. */
+  /** Seconds that each thread was busy: those of the actors, and their helpers such as the verifier's. */
   readonly threads?: Readonly<Record<string, number>>;
-  /** Processor time of each thread that works in order. Unlike `threads`, it leaves out waits for a core or the disk. */
+  /** Processor time of the same threads. Unlike `threads`, it leaves out waits for a core or the disk. */
   readonly threadsCpuMs?: Readonly<Record<string, number>>;
+  /** Absent during the start, and from nodes of 0.13. */
+  readonly load?: Load;
   /** Histograms in seconds, by name: `lane_wait_duration`, `batch_wait_duration`, `commit_duration`, `log_sync_duration`, `apply_duration`. */
   readonly durations?: Readonly<Record<string, Durations>>;
   /** Present while more validators than may lie report other results or states than it has. */
@@ -97,9 +102,9 @@ export type NodeStatus = {
   readonly missingApplication?: string;
   /** The size of the application's last snapshot. */
   readonly snapshotBytes?: number;
-  /** Its parts that have a lasting warning; absent before version 0.11. */
+  /** Its parts that have a lasting warning. */
   readonly health?: readonly Health[];
-  /** Ids of the nodes against which it holds evidence; absent during the start, and before version 0.11. */
+  /** Ids of the nodes against which it holds evidence; absent during the start. */
   readonly accused?: readonly number[];
   /** Why it has left the others, if `membership` says so. */
   readonly left?: Difference;
@@ -114,7 +119,7 @@ export type Membership = (typeof memberships)[number];
 export type Durations = {
   readonly bounds: readonly number[];
   readonly counts: readonly number[];
-  /** The sum of each class, which places a percentile within it. Absent before version 0.7. */
+  /** The sum of each class, which places a percentile within it. */
   readonly sums?: readonly number[];
   readonly sum: number;
 };
@@ -131,11 +136,11 @@ export type PeerStatus = {
   readonly id: number;
   /** This node's connection to the peer is open. */
   readonly connected: boolean;
-  /** The peer's connection to this node is open; absent during the start, and before version 0.11. */
+  /** The peer's connection to this node is open; absent during the start. */
   readonly incoming?: boolean;
   readonly queuedBytes: number;
   readonly dropped: number;
-  /** Bytes of all frames sent to it; absent before version 0.6. */
+  /** Bytes of all frames sent to it. */
   readonly sentBytes?: number;
   /** Milliseconds since the peer was last reached. */
   readonly silentMs?: number;

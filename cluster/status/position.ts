@@ -15,6 +15,7 @@ export type Position = {
   readonly starting?: object;
   readonly left?: object;
   readonly stuck?: readonly string[];
+  readonly isAbstaining?: boolean;
   readonly membership?: string;
   readonly health?: readonly { readonly name: string; readonly state: string }[];
 };
@@ -30,8 +31,9 @@ export function isCatchingUp({ catchUp, appliedIndex, commitIndex, membership = 
   return catchUp.isBehind || (isStarting && (catchUp.knownIndex ?? commitIndex) - appliedIndex >= missedCountMin);
 }
 
-/** A node that replays its log, has left or lacks its key answers, but does not vote. A vote passes through every actor except the applier. */
-export function canVote({ starting, left, stuck = [], health = [] }: Position): boolean {
+/** A node that replays its log, has left, abstains or lacks its key answers, but does not vote. A vote passes through every actor except the applier. */
+export function canVote({ starting, left, isAbstaining, stuck = [], health = [] }: Position): boolean {
   const hasKey = !health.some(({ name, state }) => name === "key" && state !== "ok");
-  return hasKey && starting === undefined && left === undefined && stuck.every((actor) => actor === "applier");
+  const takesPart = starting === undefined && left === undefined && isAbstaining !== true;
+  return hasKey && takesPart && stuck.every((actor) => actor === "applier");
 }

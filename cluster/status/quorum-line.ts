@@ -69,8 +69,6 @@ export function missingQuorum(all: readonly NodeStatus[], down: readonly number[
   }
   if (stop === "no hub")
     return `NO QUORUM: no validator has links to ${quorum - 1} others, which a leader needs: no command is answered`;
-  if (stop === "old leaders")
-    return `NO QUORUM: leaders before version 0.12 need ${quorum} validators that all reach each other: no command is answered`;
   if (running.length >= quorum)
     return `NO QUORUM: ${voting} of ${validators} validators reach each other, and ${quorum} are needed: no command is answered`;
   const needed = `of ${validators} validators run, and ${quorum} are needed: no command is answered`;

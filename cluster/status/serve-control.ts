@@ -9,10 +9,8 @@ import type { Wanted } from "./node-status.ts";
 export type Closable = { readonly close: () => Promise<void> };
 
 const readersMax = 32;
-/** A reader that takes longer to read its document is disconnected. */
+/** A reader that takes longer to send its request, or to read its document, is disconnected. */
 const readerMs = 5_000;
-/** A reader that is silent for so long gets everything. Hashing a large state takes seconds, so a busy reader has time to decline it. */
-const requestMs = 500;
 
 /**
  * Serves the document that `status` resolves to, or the reason if it rejects. Rejects with one line that says what to correct if the
@@ -63,10 +61,8 @@ export async function serveControl(path: string, status: (wanted: Wanted) => Pro
 async function documentFor(reader: Socket, status: (wanted: Wanted) => Promise<object>): Promise<string> {
   const wantsBrief = Promise.withResolvers<Wanted>();
   const wantsMore = Promise.withResolvers<Wanted>();
-  // Every user may read from a pipe, but only its owner and administrators may write to it. So a silent reader gets nothing there.
-  const timer = usesPipes
-    ? setTimeout(() => reader.destroy(), readerMs).unref()
-    : setTimeout(wantsMore.resolve, requestMs, "everything");
+  // Every user may read from a pipe, but only its owner and administrators may write to it. So a silent reader gets nothing.
+  const timer = setTimeout(() => reader.destroy(), readerMs).unref();
   reader.on("data", (data: Buffer) => {
     if (data.toString("latin1") === requests.brief) wantsBrief.resolve("brief");
     else wantsMore.resolve("everything");

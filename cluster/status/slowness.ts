@@ -23,7 +23,7 @@ export function adviceOnSlowness(nodes: readonly Times[]): string {
   return `Processors and disks have kept up here, so the network may be slow: ${scale}`;
 }
 
-/** The time for which actors had work, but neither computed nor synced. It errs low, since `cpuMs` includes the other threads. */
+/** The time for which threads had work, but neither computed nor synced. It errs low, since `cpuMs` also includes garbage collection. */
 function waitingMs({ threads = {}, durations, cpuMs }: Times): number {
   const busySeconds = Object.values(threads).reduce((sum, seconds) => sum + seconds, 0);
   return 1000 * (busySeconds - (durations?.log_sync_duration?.sum ?? 0)) - cpuMs;

@@ -1,5 +1,7 @@
 /** The status of a cluster's nodes as a table for people. */
 
+import { styleText } from "node:util";
+import { busiestThread, fullestMailbox, namedShare } from "./bottleneck.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { printable } from "./printable.ts";
 import { showDuration } from "./show-duration.ts";
@@ -34,12 +36,16 @@ type Column = {
   readonly right?: true;
   /** Columns of a higher rank are left out first. */
   readonly rank: number;
+  /** The width that it keeps free, so that other columns do not come and go on a live screen when its text changes. */
+  readonly reserved?: number;
   /** `highest` is the highest commit index of all rows. */
   readonly cell: (row: StatusRow, status: NodeStatus, highest: number) => string;
 };
 
-const columns: readonly Column[] = [
-  { title: "NODE", rank: 0, cell: ({ name }) => name },
+const nameColumn: Column = { title: "NODE", rank: 0, cell: ({ name }) => name };
+
+const stateColumns: readonly Column[] = [
+  nameColumn,
   { title: "ROLE", rank: 0, cell: (_, status) => roleOf(status) },
   { title: "TERM", rank: 1, right: true, cell: (_, { term }) => String(term) },
   { title: "LEADER", rank: 4, right: true, cell: (_, { leader }) => (leader === null ? "-" : String(leader)) },
@@ -53,7 +59,6 @@ const columns: readonly Column[] = [
   { title: "MEMORY", rank: 4, right: true, cell: (_, { rssBytes }) => `${(rssBytes / 2 ** 20).toFixed(0)}M` },
   { title: "VERSION", rank: 5, cell: (_, { version }) => version ?? "-" },
   { title: "LAYOUT", rank: 7, cell: (_, { layout }) => layout ?? "-" },
-  { title: "MAILBOX", rank: 3, right: true, cell: (_, { mailboxes }) => fullest(mailboxes) },
   { title: "REJECTS", rank: 6, right: true, cell: (_, { rejects }) => String(sum(Object.values(rejects))) },
   {
     title: "PEERS",
@@ -70,6 +75,13 @@ const columns: readonly Column[] = [
   },
 ];
 
+const loadColumns: readonly Column[] = [
+  { title: "BUSIEST THREAD", rank: 3.1, reserved: 14, cell: (_, status) => namedShare(busiestThread(status)) },
+  { title: "FULLEST MAILBOX", rank: 3.2, reserved: 27, cell: (_, status) => namedShare(fullestMailbox(status)) },
+];
+
+const allColumns: readonly Column[] = [...stateColumns, ...loadColumns];
+
 /** Columns that are still useful if they are some seconds old. */
 const lasting: ReadonlySet<string> = new Set(["TERM", "COMMIT", "APPLIED"]);
 
@@ -81,22 +93,41 @@ function roleOf({ role: votes, membership = "validator", busy = [], stuck, start
 }
 
 const gap = "  ";
-const sgr = { bold: 1, red: 31, green: 32, yellow: 33, blue: 34 } as const;
+type Colour = "bold" | "red" | "green" | "yellow" | "blue";
 
 /** The table, without a line end at its end: titles, a line for each node, then silent peers and contradictions. */
 export function renderStatusTable(rows: readonly StatusRow[], options: TableOptions = {}): string {
   const warnings = statusWarnings(rows).flatMap(({ texts, colour }) =>
     texts.map((text) => (options.colour === true ? painted(text, colour) : text)),
   );
-  return [...tableLines(rows, options), ...warnings].join("\n");
+  return [...wholeTableLines(rows, options), ...warnings].join("\n");
+}
+
+/** If the screen is too narrow for all columns, the load gets a table of its own. */
+function wholeTableLines(
+  rows: readonly StatusRow[],
+  { width = Number.POSITIVE_INFINITY, ...rest }: TableOptions,
+): string[] {
+  if (tableLines(rows, {}).every((line) => line.length <= width)) return tableLines(rows, rest);
+  const options = { ...rest, width };
+  const state = tableLines(rows, options, stateColumns);
+  const answering = rows.filter(({ status }) => status !== undefined);
+  const load = loadColumns.map((column) => ({ ...column, reserved: 0 }));
+  const second = tableLines(answering, options, [nameColumn, ...load]);
+  const saysSomething = answering.length > 0 && second[0]?.includes(gap) === true;
+  return saysSomething ? [...state, "", ...second] : state;
 }
 
 /** The titles, and a line for each row. */
-export function tableLines(rows: readonly StatusRow[], options: TableOptions): string[] {
+export function tableLines(
+  rows: readonly StatusRow[],
+  options: TableOptions,
+  columns: readonly Column[] = allColumns,
+): string[] {
   const highest = Math.max(0, ...rows.map(({ status }) => status?.commitIndex ?? 0));
   const cells = rows.map((row) => columns.map((column) => cellOf(column, row, highest)));
   const widths = columns.map(({ title }, i) => Math.max(title.length, ...cells.map((line) => line[i]?.length ?? 0)));
-  const shown = fitting(widths, useful(rows), options.width ?? Number.POSITIVE_INFINITY);
+  const shown = fitting(columns, widths, useful(columns, rows), options.width ?? Number.POSITIVE_INFINITY);
   const paint = options.colour === true ? painted : (text: string) => text;
   const line = (texts: readonly string[]) =>
     shown
@@ -137,17 +168,23 @@ function cellOf(column: Column, row: StatusRow, highest: number): string {
 }
 
 /** The columns in which any row says something. */
-function useful(rows: readonly StatusRow[]): readonly number[] {
+function useful(columns: readonly Column[], rows: readonly StatusRow[]): readonly number[] {
   const hidden = new Set<string>();
   if (rows.every(({ restarts }) => restarts === undefined)) hidden.add("RESTARTS");
   if (rows.every(({ status }) => (status?.logFrom ?? 1) === 1)) hidden.add("LOG FROM");
   return columns.flatMap(({ title }, i) => (hidden.has(title) ? [] : i));
 }
 
-function fitting(widths: readonly number[], of: readonly number[], width: number): readonly number[] {
+function fitting(
+  columns: readonly Column[],
+  widths: readonly number[],
+  of: readonly number[],
+  width: number,
+): readonly number[] {
   let shown = of;
   const rankOf = (i: number) => columns[i]?.rank ?? 0;
-  while (sum(shown.map((i) => (widths[i] ?? 0) + gap.length)) - gap.length > width) {
+  const widthOf = (i: number) => Math.max(widths[i] ?? 0, columns[i]?.reserved ?? 0);
+  while (sum(shown.map((i) => widthOf(i) + gap.length)) - gap.length > width) {
     const last = Math.max(...shown.map(rankOf));
     if (last === 0) break;
     shown = shown.filter((i) => rankOf(i) < last);
@@ -155,7 +192,7 @@ function fitting(widths: readonly number[], of: readonly number[], width: number
   return shown;
 }
 
-function colourOf({ status }: StatusRow): keyof typeof sgr | undefined {
+function colourOf({ status }: StatusRow): Colour | undefined {
   if (status === undefined || status.left !== undefined) return "red";
   if (status.starting !== undefined) return "yellow";
   switch (status.role) {
@@ -168,13 +205,8 @@ function colourOf({ status }: StatusRow): keyof typeof sgr | undefined {
   }
 }
 
-export function painted(text: string, colour: keyof typeof sgr | undefined): string {
-  return colour === undefined ? text : `\u001b[${sgr[colour]}m${text}\u001b[0m`;
-}
-
-function fullest(mailboxes: NodeStatus["mailboxes"]): string {
-  const shares = Object.values(mailboxes).map(({ depth, max }) => (max === 0 ? 0 : depth / max));
-  return `${(100 * Math.max(0, ...shares)).toFixed(0)}%`;
+export function painted(text: string, colour: Colour | undefined): string {
+  return colour === undefined ? text : styleText(colour, text, { validateStream: false });
 }
 
 function sum(numbers: readonly number[]): number {

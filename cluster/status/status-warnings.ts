@@ -35,7 +35,7 @@ export function statusWarnings(rows: readonly StatusRow[]): Warnings[] {
     ...[sharedProcessLines(rows), ...configurations(rows).map((text) => [text]), keptResults(rows)].map(plain),
     plain(parts(rows, "ok")),
     uses.some((text) => text.startsWith("WARNING")) ? yellow(uses) : plain(uses),
-    ...[certificates(rows), clocks(rows), handOvers(rows)].map(yellow),
+    ...[certificates(rows), clocks(rows), abstentions(rows), handOvers(rows)].map(yellow),
     ...[silences(rows, nameOf), prunings(rows)].map(yellow),
     ...[parts(rows, "degraded"), stuckNodes(rows), brokenLinks(attendance, nameOf)].map(yellow),
     ...[cutOffs(attendance.cutOff, nameOf), stalls(rows, attendance)].map(yellow),
@@ -57,6 +57,7 @@ export function faultLines(rows: readonly StatusRow[], attendance: Attendance, n
     ...stuckNodes(rows),
     ...parts(rows, "degraded"),
     ...silences(rows, nameOf),
+    ...abstentions(rows),
     ...clocks(rows),
     ...certificates(rows),
   ].map((line) => line.replace(/^WARNING: /, ""));
@@ -121,17 +122,10 @@ function liars(known: readonly NodeStatus[], nameOf: NameOf): string[] {
     const validators = [...status.peers, ...(isValidator(status) ? [status] : [])].map(({ id }) => id);
     return (status.accused ?? []).filter((id) => validators.includes(id)).map((id) => ({ id, holder: status.name }));
   });
-  const lines = [...Map.groupBy(charges, ({ id }) => id)].map(([id, all]) => {
+  return [...Map.groupBy(charges, ({ id }) => id)].map(([id, all]) => {
     const holders = nameList(all.map(({ holder }) => holder));
     return `WARNING: ${printable(nameOf(id))} has lied, according to evidence on ${holders}; keep that data, and see ${juno} member replace --help`;
   });
-  const older = known.filter(({ accused, counters }) => accused === undefined && (counters.store?.evidence ?? 0) > 0);
-  if (older.length === 0) return lines;
-  const holders = nameList(older.map(({ name }) => name));
-  return [
-    ...lines,
-    `WARNING: a validator has lied, according to evidence on ${holders}; upgrade Juno there to see its name`,
-  ];
 }
 
 /** An idle cluster's nodes hear each other several times a second. */
@@ -179,6 +173,15 @@ function certificates(rows: readonly StatusRow[]): string[] {
     const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
     return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
   });
+}
+
+function abstentions(rows: readonly StatusRow[]): string[] {
+  return statusesIn(rows)
+    .filter(({ isAbstaining }) => isAbstaining === true)
+    .map(
+      ({ name, term }) =>
+        `WARNING: ${printable(name)} does not vote in term ${term}, since entries that it had acknowledged were replaced; restart the leader to begin the next term`,
+    );
 }
 
 function clocks(rows: readonly StatusRow[]): string[] {

@@ -1,14 +1,17 @@
 /** The entry point of every thread: runs the actors that it is sent with their real I/O, and loads nothing else. */
+
 import { parentPort, workerData } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
 import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { runSlow, runSoon } from "../../transport/turn.ts";
+import { printDirectly } from "../direct-output.ts";
 import type { Boot, Control, ThreadBoot, ThreadData } from "./boot.ts";
 import { endThread, exposeActor } from "./expose-actor.ts";
 import { mayBlock } from "./layout.ts";
+import { traceMail } from "./mail-trace.ts";
 import { createSharedParts } from "./shared-parts.ts";
-import { readThreadsCpuMs } from "./thread-cpu.ts";
+import { readThreadTimes } from "./thread-times.ts";
 
 type Host = (boot: Boot) => Control | Promise<Control>;
 
@@ -25,6 +28,7 @@ const deferOf = (actor: ActorName): typeof runSoon => (mayBlock.has(actor) ? run
 
 const { owner, name }: ThreadData = workerData;
 nameThread(`${owner}/${name}`);
+printDirectly();
 const shared = createSharedParts(owner);
 parentPort?.on("message", (boot: ThreadBoot) => startActors(boot).catch(endThread));
 
@@ -38,12 +42,13 @@ async function startActors({ setup, seats, localEdges }: ThreadBoot): Promise<vo
     portsOf.get(a)?.set(b, portOfA);
     portsOf.get(b)?.set(a, portOfB);
   }
-  for (const { actor, notes, control } of seats) {
+  for (const { actor, notes, meter, control } of seats) {
     const { host } = await hosts[actor]();
-    const hosted = await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes, shared });
+    const observer = { meter, trace: setup.traceBacklog && traceMail(actor, notes, setup.traceBacklog) };
+    const hosted = await host({ setup, ports: portsOf.get(actor) ?? new Map(), notes, observer, shared });
     const status: Control["status"] = async () => {
-      const [own, threadsCpuMs] = await Promise.all([hosted.status(), readThreadsCpuMs(name)]);
-      return { ...own, threadsCpuMs };
+      const [own, threadTimes] = await Promise.all([hosted.status(), readThreadTimes(name)]);
+      return { ...own, threadTimes };
     };
     exposeActor({ ...hosted, status }, control);
   }

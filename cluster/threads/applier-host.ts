@@ -70,7 +70,7 @@ type Progress = {
   waiters: readonly { readonly index: LogIndex; readonly resolve: () => void }[];
 };
 
-export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
+export function host({ setup, ports, observer, notes, shared }: Boot): ApplierControl {
   const progress: Progress = { running: undefined, waiters: [] };
   const warn: Warn = (text) => notes.postMessage({ level: "warn", text, facts: {} });
   const reporter = (part: NodePart): ReportHealth => healthReporter(part, (note) => notes.postMessage(note));
@@ -105,7 +105,7 @@ export function host({ setup, ports, notes, shared }: Boot): ApplierControl {
     drained: { kind: "drained" } as const,
     turnMs,
   };
-  const shell = runShell<"applier">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"applier">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
   const checkpointFile = join(setup.dataFolder, "checkpoint");
   const own: HostState = {
     setup,
@@ -284,7 +284,7 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
     // In the layout `single`, no processor is left for another thread.
     ...(own.setup.layout !== "single" && {
-      startHasher: (queue: LeafQueue) => void startHasher(own.setup.name, queue),
+      startHasher: (queue: LeafQueue) => void startHasher(own.setup.name, queue, own.warn),
     }),
     checkpoint: (index) => {
       onCheckpointBegun(own.watch);

@@ -2,16 +2,19 @@
 
 import type { MessagePort } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
+import type { BusyMeter } from "../../actors/runtime/busy-meter.ts";
 import type { Port } from "../../actors/runtime/port.ts";
-import type { EdgeStatus } from "../../actors/runtime/shell.ts";
+import type { EdgeStatus, Observer } from "../../actors/runtime/shell.ts";
 import type { ApplicationFile } from "../../config/files/application-file.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import type { ThreadTime } from "../../pools/pool-times.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
 import type { ConfigurationProof, Digest, LogIndex, NodeId, Origin } from "../../wire/types.ts";
 import type { Health } from "../status/health.ts";
+import type { TraceBacklog } from "./mail-trace.ts";
 import type { SharedParts } from "./shared-parts.ts";
 
 /** A node's setup, resolved and checked. Its actors start from it. Times are in milliseconds. */
@@ -31,6 +34,8 @@ export type NodeSetup = {
   readonly createStore: boolean;
   /** Shared between threads: its one number is 1 while the store waits for the disk. */
   readonly diskWait?: Int32Array;
+  /** Present if the actors log each piece of mail. */
+  readonly traceBacklog?: TraceBacklog;
   /** The committed entry with which an empty log begins (files/first-start.ts). */
   readonly firstWrite: Write | undefined;
   readonly listenPeers: string;
@@ -71,10 +76,12 @@ export type NodeSetup = {
   readonly commandsWaitingMax: number;
   readonly queueBytesMax: number;
   readonly servedBytesMax: number;
+  /** Of each listener. */
+  readonly connectionsMax: number;
 };
 
 export type Note = {
-  readonly level: "info" | "warn";
+  readonly level: "trace" | "info" | "warn";
   readonly text: string;
   readonly facts: object;
   /** Stays in the node's status until the next note about the same part. */
@@ -88,6 +95,7 @@ export type Boot = {
   readonly ports: ReadonlyMap<ActorName, Port>;
   /** For log lines. */
   readonly notes: MessagePort;
+  readonly observer: Observer;
   readonly shared: SharedParts;
 };
 
@@ -97,6 +105,7 @@ export type Seat = {
   /** To each actor on another thread that it exchanges messages with. */
   readonly ports: ReadonlyMap<ActorName, MessagePort>;
   readonly notes: MessagePort;
+  readonly meter: BusyMeter;
   /** For calls from the main thread. */
   readonly control: MessagePort;
 };
@@ -117,7 +126,7 @@ export type ActorStatus = {
   readonly counters: Record<string, number>;
   readonly facts: object;
   /** Of the actor's thread and its helpers, by name. */
-  readonly threadsCpuMs?: Readonly<Record<string, number>>;
+  readonly threadTimes?: Readonly<Record<string, ThreadTime>>;
 };
 
 /** The calls that the main thread makes to an actor, over Comlink. */

@@ -3,13 +3,13 @@ import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import type { FrameRun } from "../../actors/receiver/command-run.ts";
 import { Packer, postPacked, Unpacker } from "../../actors/runtime/packer.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { threadOptions } from "../../pools/thread-options.ts";
 import { runAtEnd } from "../../transport/turn.ts";
 import type { Checked } from "../../wire/types.ts";
 import { events, orders, unwrittenBytesMax, viewedBytesMax, viewsMax } from "./clients-protocol.ts";
 import type { ClientsBoot } from "./clients-thread.ts";
 import type { Incoming, Sockets } from "./receiver-connections.ts";
-import { countHelperThread } from "./thread-cpu.ts";
+import { countHelperThread } from "./thread-times.ts";
 
 export type ClientsLink = Sockets & {
   /** The address with its real port. Rejects with one line that says what to correct. */
@@ -41,13 +41,13 @@ export function startClientsThread(
   waitingFrames: () => number,
   deliverRun?: Link["deliverRun"],
 ): ClientsLink {
-  const { name, listenClients, tls, queueBytesMax, timeoutScale = 1 } = setup;
+  const { name, listenClients, tls, connectionsMax, queueBytesMax, timeoutScale = 1 } = setup;
   const worker = new Worker(new URL(`./clients-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${name}/clients`,
-    workerData: { name, listenClients, tls, queueBytesMax, timeoutScale } satisfies ClientsBoot,
-    resourceLimits: threadMemory,
+    workerData: { name, listenClients, tls, connectionsMax, queueBytesMax, timeoutScale } satisfies ClientsBoot,
+    ...threadOptions,
   });
-  countHelperThread("clients", worker);
+  countHelperThread("clients", worker, "event loop");
   const link: Link = {
     worker,
     deliver,
@@ -103,7 +103,7 @@ function reply(link: Link, connection: number, frame: Uint8Array): void {
 
 function receive(link: Link, packed: Uint8Array): void {
   const { open, deliver } = link;
-  for (const from = new Unpacker(packed); !from.isEmpty; ) {
+  for (const from = new Unpacker(packed); !from.isEmpty;) {
     const event = from.number();
     const connection = from.number();
     if (event === events.frames) receiveFrames(link, connection, from);

@@ -30,7 +30,10 @@ import {
 } from "./clients-protocol.ts";
 import { createConnections, type Incoming, openListener, putLast, socketsOf } from "./receiver-connections.ts";
 
-export type ClientsBoot = Pick<NodeSetup, "name" | "listenClients" | "tls" | "queueBytesMax" | "timeoutScale">;
+export type ClientsBoot = Pick<
+  NodeSetup,
+  "name" | "listenClients" | "tls" | "connectionsMax" | "queueBytesMax" | "timeoutScale"
+>;
 
 /** Events for one message, with the weight of its frames by connection. */
 type Parcel = { readonly packer: Packer; readonly weights: Map<number, number>; weight: number; isEmpty: boolean };
@@ -206,7 +209,7 @@ function obey(from: Unpacker): void {
 }
 
 port.on("message", (packed: Uint8Array) => {
-  for (const from = new Unpacker(packed); !from.isEmpty; ) obey(from);
+  for (const from = new Unpacker(packed); !from.isEmpty;) obey(from);
 });
 const opened: Checked<string> = await openListener(connections, "client", boot.listenClients).then(
   ({ address }) => ({ ok: true, value: formatAddress(address) }),

@@ -4,7 +4,7 @@ import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
 import type { Boot, TrackerControl } from "./boot.ts";
 
-export function host({ setup, ports }: Boot): TrackerControl {
+export function host({ setup, ports, observer }: Boot): TrackerControl {
   let state: State | undefined;
   const behaviour = {
     receive: (mail: Mailbox["commit-tracker"]) => {
@@ -12,7 +12,7 @@ export function host({ setup, ports }: Boot): TrackerControl {
       return receive(state, mail);
     },
   };
-  const shell = runShell<"commit-tracker">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"commit-tracker">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
   return {
     begin: async (inForce, commitIndex) => {
       state = start({ ...inForce, commitIndex });

@@ -1,4 +1,5 @@
 /** Runs consensus, with a clock. */
+
 import { getHeapStatistics } from "node:v8";
 import { describe, quietTicks, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
@@ -8,6 +9,7 @@ import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { createEntryChain } from "../../pools/entry-chain.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { sharedMemory } from "../../pools/shared-memory.ts";
 import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { markOldStore } from "../files/old-store.ts";
@@ -20,7 +22,7 @@ import { clearQueue, createQueueTimes, watchQueue } from "./queue-times.ts";
 import { stallFacts, watchStall } from "./stall-watch.ts";
 import { startClock, stopClock, type TickClock, whileAwake } from "./tick-clock.ts";
 
-export function host({ setup, ports, notes }: Boot): ConsensusControl {
+export function host({ setup, ports, observer, notes }: Boot): ConsensusControl {
   let state: State | undefined;
   let clock: TickClock | undefined;
   const commits = createCommitTimes();
@@ -39,7 +41,7 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       return posts;
     },
   };
-  const shell = runShell<"consensus">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"consensus">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
   const io = {
     note: (level: "info" | "warn", text: string, facts: object) => notes.postMessage({ level, text, facts }),
     forgotten: (what: Forgotten) => {
@@ -111,8 +113,7 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     hash: sha256,
     chain: createEntryChain(),
     workOf: expectedWorkIn(setup),
-    allocate: (bytes) =>
-      new Uint8Array(setup.layout === "single" ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes)),
+    allocate: (bytes) => new Uint8Array(setup.layout === "single" ? new ArrayBuffer(bytes) : sharedMemory(bytes)),
     seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 0,
   };
 }

@@ -5,9 +5,12 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { type Remote, wrap } from "comlink";
 import type { ActorName } from "../../actors/mailbox.ts";
+import { busyMsOf, createBusyMeter } from "../../actors/runtime/busy-meter.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
+import type { Load } from "../status/bottleneck.ts";
 import type { Controls, NodeSetup, Note, Seat } from "./boot.ts";
 import { actorNames, edges, type ThreadPlan, threadsOf } from "./layout.ts";
+import { countArrival } from "./mail-trace.ts";
 import { createThreadOwner, type ThreadOwner, useThread } from "./thread-owner.ts";
 
 export type Crew = {
@@ -15,13 +18,19 @@ export type Crew = {
   readonly controls: { readonly [Name in ActorName]: Remote<Controls[Name]> };
   /** Rejects with the reason when a thread ends unexpectedly. */
   readonly failed: Promise<never>;
-  /** Seconds that each thread was busy since its start, without the verifier's threads, which the receiver starts. */
+  /** Seconds that each of the actors' threads was busy since its start. */
   readonly busySeconds: () => Record<string, number>;
+  /** Seconds that each actor has spent on its mail, and its thread. */
+  readonly actorSeconds: () => Load["actors"];
   /** Ends the actors wherever they are, by ending their threads. A thread that other nodes use ends when these have stopped too. */
   readonly terminate: () => Promise<void>;
   /** To be called instead of `terminate` when all actors have stopped: other nodes then keep the threads. */
   readonly release: () => Promise<void>;
 };
+
+/** WebAssembly reserves 10 GiB of addresses on each thread, and V8 blames the heap if they run out. */
+const memoryAdvice =
+  "raise NODE_OPTIONS=--max-old-space-size=MiB, or under ulimit -v set NODE_OPTIONS=--disable-wasm-trap-handler";
 
 /** Makes a channel for each pair of actors that exchange messages between threads; returns the ports of each actor. */
 function connectThreads(
@@ -54,9 +63,18 @@ export function startCrew(
     actorNames.map((actor) => {
       const control = new MessageChannel();
       const notes = new MessageChannel();
-      notes.port1.on("message", onNote);
+      notes.port1.on("message", (note: Note) => {
+        countArrival(setup.traceBacklog, note);
+        onNote(note);
+      });
       mainPorts.push(notes.port1, control.port1);
-      const seat: Seat = { actor, ports: ports.get(actor) ?? new Map(), notes: notes.port2, control: control.port2 };
+      const seat: Seat = {
+        actor,
+        ports: ports.get(actor) ?? new Map(),
+        notes: notes.port2,
+        meter: createBusyMeter(),
+        control: control.port2,
+      };
       return [actor, { seat, control: control.port1 }] as const;
     }),
   );
@@ -68,13 +86,19 @@ export function startCrew(
       const thread = plans.length === 1 && hasThrown ? "" : `${plan.name}: `;
       // The error does not say which node's actor has thrown it.
       const where = owner.nodes > 1 ? `one of the ${owner.nodes} nodes of this process has failed: ` : thread;
-      reject(new Error(`${where}${error.message}`, { cause: error }));
+      const advice = /out of memory/i.test(error.message) ? `; ${memoryAdvice}` : "";
+      reject(new Error(`${where}${error.message}${advice}`, { cause: error }));
     });
   });
   const leave = async (hasStopped: boolean): Promise<void> => {
     await Promise.all(uses.map((use) => use.leave(hasStopped)));
     for (const port of mainPorts) port.close();
   };
+
+  const secondsOf = ({ actor, meter }: Seat): Load["actors"][string] => ({
+    busy: busyMsOf(meter, performance.now()) / 1000,
+    thread: threadOf.get(actor)?.name ?? "",
+  });
 
   function controlOf<Name extends ActorName>(actor: Name): Remote<Controls[Name]> {
     const seat = seats.get(actor);
@@ -93,6 +117,7 @@ export function startCrew(
     },
     failed,
     busySeconds: () => Object.fromEntries(plans.map(({ name }, i) => [name, uses[i]?.busySeconds() ?? 0])),
+    actorSeconds: () => Object.fromEntries([...seats].map(([actor, { seat }]) => [actor, secondsOf(seat)])),
     terminate: () => leave(false),
     release: () => leave(true),
   };

@@ -81,7 +81,7 @@ export async function findFlaw(
   checkMs: number = jobMs,
 ): Promise<Flaw | undefined> {
   await setTimeout(delayMs, undefined, { signal });
-  for (let reached: LogEnd | undefined; ; ) {
+  for (let reached: LogEnd | undefined; ;) {
     const next = await runUpkeep(queue, signal, async (jobs) => jobs.check(storeFile, history, reached, checkMs));
     if (next === "done") return undefined;
     if ("reason" in next) return next;

@@ -1,8 +1,6 @@
 /**
  * Decides when a client's connection gets a keep-alive. Without one, a spare or slow node looks like a dead link to the client, which then
  * opens a second connection to check it.
- *
- * Rule  docs/internals/requests.md, Links
  */
 
 export type KeepAlives = {

@@ -7,6 +7,7 @@ import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { archiveAll } from "../../ledger/backup/archive.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { sharedMemory } from "../../pools/shared-memory.ts";
 import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import { committedPoint, type Write } from "../../wire/durable.ts";
 import { lastOf } from "../../wire/entries.ts";
@@ -58,7 +59,7 @@ function reachedAfter(before: Required<Reached>, { term, commit, base, configure
   };
 }
 
-export function host({ setup, ports, notes, shared }: Boot): LogControl {
+export function host({ setup, ports, observer, notes, shared }: Boot): LogControl {
   let store: Store | undefined;
   let state: State | undefined;
   let upkeep: readonly (() => Promise<void>)[] = [];
@@ -73,7 +74,7 @@ export function host({ setup, ports, notes, shared }: Boot): LogControl {
     drained: { kind: "drained" } as const,
   };
   let durable: Required<Reached> = { term: 0, commitIndex: 0, changeIndex: 0 };
-  const shell = runShell<"log">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"log">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
 
   function loadStore(opened: Store): ReturnType<Store["load"]> {
     const loaded = loadFromCheckpoint(setup, opened);
@@ -97,7 +98,7 @@ export function host({ setup, ports, notes, shared }: Boot): LogControl {
         node: setup.self,
         create: setup.createStore,
         verify: engine.verify,
-        allocate: (bytes) => new Uint8Array(new SharedArrayBuffer(bytes)),
+        allocate: (bytes) => new Uint8Array(sharedMemory(bytes)),
         onWait: (triesLeft) => {
           const text = "another program has locked the store; stop that program, or this node will stop";
           notes.postMessage({ level: "warn", text, facts: { file: setup.storeFile, triesLeft } });

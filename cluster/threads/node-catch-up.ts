@@ -5,6 +5,7 @@ import { ownCommand } from "../../actors/receiver/own-command.ts";
 import type { Shell } from "../../actors/runtime/shell.ts";
 import { type Standing, sessionOf, standingOf } from "../../consensus/catch-up/catch-up.ts";
 import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";
+import { sharedMemory } from "../../pools/shared-memory.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import {
@@ -48,7 +49,7 @@ export async function startCatchUp(
     self: setup.self,
     reportMs,
     replayedMax,
-    allocate: (bytes) => new Uint8Array(new SharedArrayBuffer(bytes)),
+    allocate: (bytes) => new Uint8Array(sharedMemory(bytes)),
   });
   const host = openCatchUpHost(options, (event) => catchUpNode(node, event, performance.now()).forEach(handle));
 

@@ -3,7 +3,7 @@
 import { extname } from "node:path";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { keyOf, type Mail, type Question } from "../../actors/reader.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { threadOptions } from "../../pools/thread-options.ts";
 import { stuckMs } from "../http/limits.ts";
 import type { ReportHealth } from "../status/node-parts.ts";
 import { stopDamaged } from "./history-check.ts";
@@ -40,7 +40,7 @@ const stuckWarning = `clients cannot follow the log here: a read has lasted ${re
 function startReaderThread(shared: Config["shared"]): ReaderThread {
   const name = `${shared.owner}/reader`;
   const file = new URL(`./reader-thread${extname(import.meta.filename)}`, import.meta.url);
-  const worker = new Worker(file, { name, workerData: { name }, resourceLimits: threadMemory });
+  const worker = new Worker(file, { name, workerData: { name }, ...threadOptions });
   const thread: ReaderThread = { worker, onError: new Set() };
   worker.on("error", (error: Error) => {
     for (const report of thread.onError) report(error);

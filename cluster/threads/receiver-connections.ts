@@ -1,4 +1,9 @@
-/** The connections of the receiver's two listeners: numbers them, stops and resumes reading, and limits the answers that wait. */
+/**
+ * The connections of the receiver's two listeners: numbers them, stops and resumes reading, and limits the answers that wait.
+ *
+ * Clients dial the nodes, so they need no address that nodes can reach. They use PAIR0, since REQ/REP allows only one
+ * reply for each request, and an address of their own, so that a flood never pauses the sockets of votes.
+ */
 
 import type { Mailbox } from "../../actors/mailbox.ts";
 import type { Entrance } from "../../actors/receiver/admission.ts";
@@ -30,7 +35,7 @@ export type Sockets = Pick<Required<Io>, "reply" | "hold" | "known" | "close" | 
 };
 
 export type ReceiverConnections = {
-  readonly setup: Pick<NodeSetup, "tls" | "queueBytesMax" | "timeoutScale">;
+  readonly setup: Pick<NodeSetup, "tls" | "connectionsMax" | "queueBytesMax" | "timeoutScale">;
   readonly deliver: (mail: Incoming) => void;
   readonly onOpen: ((number: number) => void) | undefined;
   readonly byNumber: Map<number, { readonly connection: Connection; readonly listener: () => Listener }>;
@@ -45,11 +50,9 @@ export type ReceiverConnections = {
   numbers: number;
 };
 
-/** The most connections of one listener: several for each peer, or many clients. */
-const connectionsMax = 1024;
 /**
  * The time in which a connection must deliver a valid message. Longer than the longest wait of a dialer (see sender-host.ts and
- * config/links.ts): to a node of version 0.1 that has nothing to send yet, the connection then counts as good, and it dials again at once.
+ * config/links.ts): a dialer that had nothing to send then counts the connection as good, and dials again at once.
  */
 const unknownMs = 10_000;
 /** The most bytes of answers that wait for clients to read them, on all connections together. */
@@ -178,7 +181,7 @@ export async function openListener(
 
 function limitsOf(setup: ReceiverConnections["setup"]): ListenerLimits {
   return {
-    connectionsMax,
+    connectionsMax: setup.connectionsMax,
     unknownMs,
     // A client gets its answers on at most eight connections.
     unfinishedBytesMax: 8 * frameBytesMax,

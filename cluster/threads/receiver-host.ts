@@ -84,7 +84,7 @@ type HostState = {
   stopping: boolean;
 };
 
-export function host({ setup, ports, notes, shared }: Boot): ReceiverControl {
+export function host({ setup, ports, observer, notes, shared }: Boot): ReceiverControl {
   const deliver = (mail: Mailbox["receiver"]): void => {
     if (mail.kind === "frame" && mail.entrance === "peer") beginIntervalIfDue(own);
     if (mail.kind === "closed" && isOfClient(mail.connection)) own.reader.forget(mail.connection);
@@ -131,7 +131,7 @@ export function host({ setup, ports, notes, shared }: Boot): ReceiverControl {
       own.sockets.setCongested(congested);
     },
   };
-  const shell = runShell<"receiver">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"receiver">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
   // Its threads load while the store opens, since peers dial in vain until this node listens. `listen` reports a failure.
   poolOf(own).catch(() => undefined);
   return {

@@ -14,7 +14,7 @@ import type { Boot, SenderControl } from "./boot.ts";
 import { closeLinks, createPeerLinks, followConfiguration, validatorLinks } from "./peer-links.ts";
 import { sharedPart } from "./shared-parts.ts";
 
-export async function host({ setup, ports, notes, shared }: Boot): Promise<SenderControl> {
+export async function host({ setup, ports, observer, notes, shared }: Boot): Promise<SenderControl> {
   const engine = await sharedPart(shared.engines, setup.engine, loadEngine);
   const { cluster, self } = setup;
   const sign = (message: Uint8Array): Uint8Array => engine.sign(message, setup.secretSeed);
@@ -37,7 +37,7 @@ export async function host({ setup, ports, notes, shared }: Boot): Promise<Sende
       return receive(state, mail);
     },
   };
-  const shell = runShell<"sender">({ ports, behaviour, mailboxMax: setup.mailboxMax });
+  const shell = runShell<"sender">({ ports, behaviour, mailboxMax: setup.mailboxMax, observer });
   return {
     begin: async (inForce) => {
       followConfiguration(links, inForce.configuration);

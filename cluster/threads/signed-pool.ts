@@ -12,6 +12,7 @@ import { charge } from "../../actors/applier/time-spent.ts";
 import type { State as Applier, Mail } from "../../actors/applier.ts";
 import { because } from "../../config/files/because.ts";
 import { standingOf } from "../../consensus/request-window.ts";
+import { countPoolThreads, countTask } from "../../pools/pool-times.ts";
 import { createThreadPool } from "../../pools/thread-pool.ts";
 import { beginsSigned } from "../../state-machine/contract-command.ts";
 import type { Verified } from "../../state-machine/signed-command.ts";
@@ -108,6 +109,7 @@ function startChecks(pool: SignedPool, held: Held, { first, entries }: Segment):
   for (let part = 0; part < parts; part++) {
     const own = rows.filter((_, i) => i % parts === part);
     const keep = (reply: SignedReply): void => {
+      countTask(reply.time);
       for (const [i, row] of own.entries()) {
         found[row] = reply.found[i];
         const client = (entries.clients[row] ?? 0) as ClientId;
@@ -176,7 +178,14 @@ function threadsOf(pool: SignedPool): SignedPool["threads"] {
 function startThreads({ engine, cluster, self, verifierThreads: threads }: SignedPool["setup"]): SignedThreads {
   const workerData: SignedWorkerData = { engine, cluster, name: `node${self}/verify` };
   const file = new URL(`./signed-thread${extname(import.meta.filename)}`, import.meta.url);
-  const piscina = createThreadPool<SignedTask, SignedReply>({ file, name: "verifySigned", threads, workerData });
+  const piscina = createThreadPool<SignedTask, SignedReply>({
+    file,
+    name: "verifySigned",
+    threadName: workerData.name,
+    threads,
+    workerData,
+  });
+  countPoolThreads(piscina.threads);
   const users = new Set<SignedPool>();
   piscina.on("error", (error: unknown) => {
     for (const pool of users) fail(pool, error);

@@ -1,17 +1,23 @@
 /** Starts the thread of hasher-thread.ts. */
+
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { isRunning, type LeafQueue } from "../../actors/applier/leaf-queue.ts";
+import { because } from "../../config/files/because.ts";
+import { threadOptions } from "../../pools/thread-options.ts";
 import type { HasherBoot } from "./hasher-thread.ts";
-import { countHelperThread } from "./thread-cpu.ts";
+import { countHelperThread } from "./thread-times.ts";
 
-/** It ends with the calling thread. Its error is left unhandled, and so ends that thread too. */
-export function startHasher(node: string, queue: LeafQueue): Worker {
+/** It ends with the calling thread. If it cannot start, the applier goes on hashing alone; a later error ends that thread too. */
+export function startHasher(node: string, queue: LeafQueue, warn: (text: string) => void): Worker {
   const workerData: HasherBoot = { name: `${node}/hasher`, queue };
   const file = new URL(`./hasher-thread${extname(import.meta.filename)}`, import.meta.url);
-  const worker = new Worker(file, { name: workerData.name, workerData, resourceLimits: threadMemory });
-  countHelperThread("hasher", worker);
+  const worker = new Worker(file, { name: workerData.name, workerData, ...threadOptions });
+  countHelperThread("hasher", worker, "futex");
+  worker.on("error", (error) => {
+    if (isRunning(queue)) throw error;
+    warn(`the applier hashes outcomes itself until a restart: ${because(error)}`);
+  });
   worker.unref();
   return worker;
 }

@@ -2,9 +2,11 @@
  * Owns the actors' threads of one node, or of several nodes that share them. V8 optimises code for each thread, so only nodes on one thread
  * share that work. A thread starts with its first node and ends with its last.
  */
+
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { memoryOfThread } from "../../pools/thread-memory.ts";
+import { threadOptions } from "../../pools/thread-options.ts";
 import type { ThreadBoot, ThreadData } from "./boot.ts";
 
 export type ThreadOwner = {
@@ -73,6 +75,7 @@ function startThread(owner: ThreadOwner, name: string): Thread {
   const worker = new Worker(new URL(`./actor-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${owner.name}/${name}`,
     workerData,
+    ...threadOptions,
     resourceLimits: memoryOfThread(owner.nodes),
   });
   const thread: Thread = { worker, users: new Set(), ended: Promise.withResolvers() };

@@ -1,6 +1,6 @@
 /** The entry point of the thread that checks and archives old entries, at a low priority (upkeep-queue.ts). */
 import { setTimeout } from "node:timers/promises";
-import { parentPort, workerData } from "node:worker_threads";
+import { workerData } from "node:worker_threads";
 import { expose } from "comlink";
 import { because } from "../../config/files/because.ts";
 import { archiveLog } from "../../ledger/backup/archive.ts";
@@ -34,7 +34,7 @@ async function check(
 ): Promise<LogEnd | Flaw | "done"> {
   using db = openDatabase(storeFile, "read");
   const endAt = performance.now() + checkMs;
-  for (let reached = from; ; ) {
+  for (let reached = from; ;) {
     const startedAt = performance.now();
     const next = checkHistory(db, history, reached);
     if (next === "done" || "reason" in next) return next;
@@ -58,5 +58,4 @@ function archive({ cluster, dataFolder, storeFile, upTo, folder }: ArchiveJob): 
 
 nameThread(workerData.name);
 lowerPriority();
-if (parentPort === null) throw new Error("upkeep runs on a thread of its own");
-expose({ check, archive } satisfies UpkeepJobs, endpointOf(parentPort));
+expose({ check, archive } satisfies UpkeepJobs, endpointOf(workerData.port));

@@ -1,6 +1,7 @@
 /** Finds out until when a member's certificates are valid, and warns in time. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { because } from "../../config/files/because.ts";
+import { because, unreadable } from "../../config/files/because.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
 import { juno } from "../../config/juno-command.ts";
 import { currentTls, type TlsOptions } from "../../transport/credentials.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -36,6 +37,22 @@ export function expiryWarning(expiresMs: number): string | undefined {
   return `the TLS certificate or its authority ${when}. Next, on an admin's machine: ${juno} keys certify cert.pem`;
 }
 
+/** Why new connections do not use the files as they are now. Undefined if they do. */
+function whyNotRenewed(options: TlsOptions): string | undefined {
+  if (options.files === undefined) return undefined;
+  const used = currentTls(options);
+  const changed: string[] = [];
+  for (const part of ["cert", "key", "ca"] as const) {
+    const file = options.files[part];
+    try {
+      if (readTextFile(file) !== used[part]) changed.push(file);
+    } catch (error) {
+      return unreadable(error, file, "put a readable file there");
+    }
+  }
+  return changed[0] && `${changed[0]} does not fit the other files, or is not PEM. Next: ${juno} config check`;
+}
+
 /** Warns now and once a day. Returns a function that stops it. */
 export function watchExpiry(options: TlsOptions | undefined, warn: (text: string) => void): () => void {
   if (options === undefined) return () => undefined;
@@ -43,6 +60,8 @@ export function watchExpiry(options: TlsOptions | undefined, warn: (text: string
     const expiry = expiryOf(options);
     const text = expiry.ok ? expiryWarning(expiry.value) : expiry.reason;
     if (text !== undefined) warn(text);
+    const reason = whyNotRenewed(options);
+    if (reason !== undefined) warn(`[tls]: the old certificate stays in use: ${reason}`);
   };
   look();
   const timer = setInterval(look, dayMs).unref();

@@ -18,8 +18,8 @@ import { readTextFile } from "./text-file.ts";
 export type Founding = { readonly genesis: Genesis; readonly clusterId: Digest };
 
 /**
- * Versions of the file format, not of the protocol. Files with a threshold, an origin or an application have the second one, which Juno 0.1 refuses as
- * such. Files with rules have the third one.
+ * Versions of the file format, not of the protocol. Files with a threshold, an origin or an application have the second one.
+ * Files with rules have the third one.
  */
 const [version, versionWithMore, versionWithRules] = [1, 2, 3];
 const groups = ["validators", "clients", "admins"] as const;
@@ -93,11 +93,12 @@ function listed({ id, name, publicKey }: Member): ListedMember {
 }
 
 function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): ListedOrigin {
-  const keys = retired.map(({ role, id, publicKey, lastIndex }) => ({
+  const keys = retired.map(({ role, id, publicKey, lastIndex, isPrincipal }) => ({
     role,
     id,
     publicKey: toHex(publicKey),
     lastIndex,
+    ...(isPrincipal && { isPrincipal }),
   }));
   return { cluster: toHex(cluster), index, hash: toHex(hash), root: toHex(root), rules, retired: keys };
 }
@@ -147,6 +148,7 @@ const retiredFields = {
   publicKey: digest,
   lastIndex: { ...positive, schema: { type: "integer", minimum: 0 } },
 } as const;
+const isPrincipal = { schema: { type: "boolean" }, expects: "true" } as const;
 const memberFields = { id, name, publicKey: digest };
 
 function flawOfFile(file: unknown): string | undefined {
@@ -173,7 +175,8 @@ function flawOfListedOrigin(origin: unknown): string | undefined {
   const flaw = flawOfFields("origin", originFields, origin);
   if (flaw !== undefined || !isTable(origin) || !Array.isArray(origin.retired)) return flaw;
   for (const [i, key] of origin.retired.entries()) {
-    const inKey = flawOfFields(`origin.retired[${i}]`, retiredFields, key);
+    const fields = isTable(key) && key.isPrincipal === true ? { ...retiredFields, isPrincipal } : retiredFields;
+    const inKey = flawOfFields(`origin.retired[${i}]`, fields, key);
     if (inKey !== undefined) return inKey;
   }
   return undefined;

@@ -1,4 +1,4 @@
-/** Reads text files in UTF-8, with or without a byte-order mark, and in UTF-16, which Windows writes. */
+/** Reads text files in UTF-8, with or without a byte-order mark. */
 import { closeSync, openSync, readSync } from "node:fs";
 
 /** Many times the largest receipt, command or source that a cluster accepts. */
@@ -18,7 +18,7 @@ export function readFileUpTo(path: string | number, bytesMax: number): Uint8Arra
     // Read in pieces, since a pipe or a device reports no size.
     const pieces: Uint8Array[] = [];
     const piece = Buffer.allocUnsafe(64 * 1024);
-    for (let bytes = 0; bytes <= bytesMax; ) {
+    for (let bytes = 0; bytes <= bytesMax;) {
       const count = readSync(file, piece);
       if (count === 0) return Buffer.concat(pieces);
       pieces.push(Buffer.copyBytesFrom(piece, 0, count));
@@ -30,22 +30,12 @@ export function readFileUpTo(path: string | number, bytesMax: number): Uint8Arra
   }
 }
 
-/** The text without its byte-order mark; throws one line if the bytes are in neither encoding. */
+/** The text without its byte-order mark; throws one line if the bytes are not UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes);
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
-    const before = new TextDecoder(encoding).decode(bytes).split("\ufffd", 1)[0] ?? "";
-    throw new Error(`line ${before.split("\n").length} is not ${encoding.toUpperCase()}; save the file as UTF-8`);
+    const before = new TextDecoder().decode(bytes).split("\ufffd", 1)[0] ?? "";
+    throw new Error(`line ${before.split("\n").length} is not UTF-8; save the file as UTF-8`);
   }
-}
-
-type Encoding = "utf-8" | "utf-16le" | "utf-16be";
-
-/** Decides by the mark, or by a zero byte in the first letter: UTF-8 text has none there, UTF-16 has one below U+0100. */
-export function encodingOf([first, second]: Uint8Array): Encoding {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && first !== undefined && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return "utf-16be";
-  return "utf-8";
 }

@@ -89,7 +89,7 @@ function flawOfHttp(url: string): string | undefined {
 const hour = 3_600_000;
 const batchBytesLimit = frameBytesMax - commandBytesMax - controlBytesMax - 1;
 
-/** A shorter delay makes small batches on one site, and a longer one adds latency between regions: docs/internals/batching.md, The defaults. */
+/** A shorter delay makes small batches on one site, and a longer one adds latency between regions. */
 export const usualBatchDelayMs = 20;
 
 export const electionTimeoutMsDefault: readonly [number, number] = [1000, 2000];
@@ -114,12 +114,12 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
   },
   listen: {
     kind: "table",
-    about: "Where it listens: tcp://host:port, tls+tcp://host:port or ipc:///path.",
+    about: "Where it listens: tcp://host:port, tls+tcp://host:port or ipc:///path. Port 0 picks a free port.",
     settings: {
       peers: listenUrl("For other nodes.", "tcp://127.0.0.1:10000"),
       clients: listenUrl("For clients.", "tcp://127.0.0.1:10100"),
       http: {
-        about: "For health checks and metrics: /livez, /readyz, /metrics, /v1/status.",
+        about: "For health checks and metrics: /livez, /readyz, /metrics, /v1/status. Without this key, they are off.",
         schema: { type: "string", minLength: 1 },
         expects: `http://host:port, or ${httpOff}`,
         fallback: httpOff,
@@ -153,11 +153,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         engineNames,
         "simd",
       ),
-      threads: wholeNumber("Threads that check signatures; 0 uses half of the usable processors, at most 4.", {
-        min: 0,
-        max: 256,
-        fallback: 0,
-      }),
+      threads: wholeNumber(
+        "Threads that check members' signatures; as many more check end users'. 0 uses half of the usable processors, at most 4.",
+        {
+          min: 0,
+          max: 256,
+          fallback: 0,
+        },
+      ),
     },
   },
   consensus: {
@@ -192,15 +195,16 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         },
       ),
       timeoutScale,
-      // Without a default, so that `init` leaves it out: version 0.5 refuses it.
+      // Without a default, so that `init` comments it out: few clusters need it.
       votesThroughLeader: {
         about:
-          "Whether followers vote through the leader, which saves messages and adds two hops. With auto, nodes that share processors do.",
+          "Whether followers vote through the leader, which saves messages and adds two hops. Set always or never; with auto, nodes that share processors do.",
         schema: { enum: ["auto", "always", "never"] },
         expects: '"auto" or "always" or "never"',
+        sample: "auto",
         isOptional: true,
       },
-      // Fewer make commands wait for a round between regions, and more gain little: docs/internals/batching.md, The defaults.
+      // Fewer make commands wait for a round between regions, and more gain little.
       windowBatches: wholeNumber("Batches a leader sends before the first is answered.", {
         min: 1,
         max: 256,
@@ -225,11 +229,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: batchBytesMax,
       }),
       // Some five seconds of the fastest cluster, and below a second of replaying.
-      checkpointEntries: wholeNumber("Log entries from one checkpoint to the next; more where the state is large.", {
-        min: 100,
-        max: 2 ** 40,
-        fallback: 65_536,
-      }),
+      checkpointEntries: wholeNumber(
+        "Log entries from one checkpoint to the next; more where the state is large, fewer if commands use much gas.",
+        {
+          min: 100,
+          max: 2 ** 40,
+          fallback: 65_536,
+        },
+      ),
     },
   },
   threads: {
@@ -253,11 +260,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         max: 1_000_000,
         fallback: 4096,
       }),
-      commandsWaitingMax: wholeNumber("Commands that wait for a batch; large and expensive ones count as several.", {
-        min: 1,
-        max: 10_000_000,
-        fallback: 20_000,
-      }),
+      commandsWaitingMax: wholeNumber(
+        "Commands that wait for a batch; large and expensive ones count as several. One client may use half.",
+        {
+          min: 1,
+          max: 10_000_000,
+          fallback: 20_000,
+        },
+      ),
       queueBytesMax: wholeNumber("Bytes that wait to be sent to one peer or client.", {
         min: frameBytesMax,
         max: 2 ** 40,
@@ -274,11 +284,15 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
     about: "The node's log lines, one JSON object each; and how much of the ledger's log it keeps.",
     settings: {
       level: choice<LogLevel>(
-        "The lowest level that is logged.",
+        "The lowest level that is logged: trace, debug, info, warn, error, fatal or silent. trace shows all mail between actors.",
         ["trace", "debug", "info", "warn", "error", "fatal", "silent"],
         "info",
       ),
-      pretty: choice("Readable lines instead of JSON; auto: only on a terminal.", ["auto", "always", "never"], "auto"),
+      pretty: choice(
+        "Readable lines instead of JSON: always, never, or auto for only on a terminal.",
+        ["auto", "always", "never"],
+        "auto",
+      ),
       keepEntries: wholeNumber("Ledger entries to keep in the store; older ones go to archives. 0 keeps all.", {
         min: 0,
         max: 2 ** 40,

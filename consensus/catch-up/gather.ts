@@ -1,6 +1,6 @@
 /**
  * Collects the entries that one source sends for a certificate, by SYNC or to a learner. They come in parts if the certificate covers
- * more than one frame, and nothing proves the parts until they reach its hash. Source: docs/internals/catching-up.md, Entries.
+ * more than one frame, and nothing proves the parts until they reach its hash. Source: docs/internals/catching-up.md, SYNC.
  */
 import type { ChainPoint } from "../../wire/durable.ts";
 import { commandBytes, digestAt, lastOf, type Segment } from "../../wire/entries.ts";

@@ -43,7 +43,7 @@ export type LearnerEvent =
   | { readonly kind: "lied"; readonly node: NodeId; readonly reason: string }
   /** An honest validator has committed the log up to this index. */
   | { readonly kind: "known"; readonly index: LogIndex }
-  /** The node cannot be reached, or closed the connection, as nodes of version 0.1 do after a request. */
+  /** The node cannot be reached, or closed the connection. */
   | { readonly kind: "failed"; readonly node: NodeId }
   /** `now` is a monotonic time in milliseconds; about ten of these events come each second. */
   | { readonly kind: "tick"; readonly now: number }

@@ -1,11 +1,12 @@
 /** Decides where a node's log begins: after an installed snapshot, and after pruning. Source: docs/internals/catching-up.md. */
-import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
+import { type ChainPoint, committedPoint, type Durable, type Write } from "../../wire/durable.ts";
 import type { ConfigurationProof, LogIndex } from "../../wire/types.ts";
 import { nothingMore } from "../state.ts";
 
 /**
  * Lets the log go on from a snapshot above the commit index. Changes of the configuration up to there end all promises. Otherwise the
- * node keeps its vote and lock, and acknowledges nothing more in its term: it may no longer have what it acknowledged before.
+ * node keeps its vote and lock. The snapshot extends the committed log, but it may replace uncommitted entries. A node that has
+ * acknowledged such entries in its term acknowledges nothing more in it.
  */
 export function writeOfSnapshot(durable: Durable, base: ChainPoint, proofs: readonly ConfigurationProof[]): Write {
   const { term, origin, acknowledged } = durable;
@@ -13,9 +14,9 @@ export function writeOfSnapshot(durable: Durable, base: ChainPoint, proofs: read
     ({ commit }) => commit !== undefined && commit.index > origin.index && commit.index <= base.index,
   );
   const write: Write = { base, proofs: later };
-  return later.length > 0 || acknowledged?.term !== term
-    ? write
-    : { ...write, acknowledged: { term, index: nothingMore } };
+  const committedIndex = (committedPoint(durable) ?? origin).index;
+  const mayContradict = later.length === 0 && acknowledged?.term === term && acknowledged.index > committedIndex;
+  return mayContradict ? { ...write, acknowledged: { term, index: nothingMore } } : write;
 }
 
 /**

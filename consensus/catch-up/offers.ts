@@ -21,6 +21,8 @@ export type Offer = {
 /**
  * The configuration whose validators are trusted for snapshots. It is the newest one, since former validators' keys may be stolen. But
  * if n-f of the new validators lack their change, they cannot have taken over, and too few of them have a state to offer to the others.
+ * This exception has two limits. One faulty new validator can keep the others waiting, by not reporting that it lacks the
+ * change. And reports carry no time, so an attacker with the old keys who controls this node's connections can replay them.
  */
 export function trustedOf({ config, learner, members }: Session): Proven {
   const { newest } = members.changes;

@@ -1,4 +1,5 @@
 /** The pauses between SYNC requests; times are in ticks. Source: docs/internals/catching-up.md, SYNC. */
+import { patienceTicks } from "../pacing/round-time.ts";
 import type { State } from "../state.ts";
 
 /** The most times that the pause between requests doubles. */
@@ -29,4 +30,13 @@ export function mayAsk(state: State): boolean {
   const doublings = Math.min(state.sync.fetchFailures, isGuessing ? leaderlessBackoffMax : backoffMax);
   const patience = Math.max(2 * heartbeatTicks, usual) * 2 ** doublings;
   return state.tick - state.sync.fetchTick >= patience;
+}
+
+/**
+ * The least wait for entries or votes that are probably on their way. A request brings whole entries, and so adds to the queue that has
+ * delayed them. With default timers this is two heartbeats, but it grows with `timeoutScale` and with slow rounds, as the queues do.
+ */
+export function underWayTicks(state: State): number {
+  const { heartbeatTicks, electionTimeoutTicksMin } = state.config;
+  return Math.max(2 * heartbeatTicks, electionTimeoutTicksMin / 5, patienceTicks(state));
 }

@@ -78,7 +78,7 @@ export function newestOf({ members }: Session): InForce {
   return members.changes.newest.inForce;
 }
 
-/** Clusters with the ids of version 0.1 cannot change, and their validators close the connection at a request for the members. */
+/** A genesis of version 0.1 may have ids with which its cluster cannot change. */
 export function canChange(session: Session): boolean {
   return whyUnchangeable(newestOf(session).configuration) === undefined;
 }

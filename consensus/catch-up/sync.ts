@@ -11,15 +11,15 @@ import { isActive } from "../change.ts";
 import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
 import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
-import { patienceTicks } from "../pacing/round-time.ts";
 import type { Effect, Learned, SyncHeader } from "../protocol.ts";
 import { contradictedLeader } from "../shown-lies.ts";
 import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
 import { lastIndex } from "../tail.ts";
-import { enterTerm, lockSoughtFrom, raiseLock } from "../terms/election.ts";
+import { enterTerm, raiseLock } from "../terms/election.ts";
 import { exchangesCertificates } from "../votes.ts";
+import { lockSoughtFrom } from "./fetch-lock.ts";
 import { collect } from "./gather.ts";
-import { hearsNoLeader, mayAsk } from "./pauses.ts";
+import { hearsNoLeader, mayAsk, underWayTicks } from "./pauses.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -40,8 +40,11 @@ export function knownIndex({ tail, pendingCommit, sync }: State): number {
 
 /** Asks for the entries of a pending commit certificate, a different node each time. */
 export function fetchIfDue(state: State): Effect[] {
-  const { pendingCommit } = state;
+  const { pendingCommit, sync, tick, tail } = state;
   if (pendingCommit === undefined || !mayAsk(state)) return [];
+  // The others need not wait for the slowest followers, whose parts may still travel.
+  const isUnderWay = sync.fetchFailures === 0 && sync.aheadIndex <= lastIndex(tail) && !hearsNoLeader(state);
+  if (isUnderWay && tick - sync.fetchTick < underWayTicks(state)) return [];
   return fetch(state, pendingCommit);
 }
 
@@ -60,7 +63,7 @@ function fetch(state: State, pending: Certificate): Effect[] {
  */
 export function askIfStalled(state: State): Effect[] {
   const isBehind = Math.max(lastIndex(state.tail), state.sync.aheadIndex) > commitIndexOf(state);
-  const waits = isBehind || state.sync.isCutOff || state.backoff >= silentTimeoutsMin;
+  const waits = isBehind || state.sync.isCutOff || (state.stall?.firings ?? 0) >= silentTimeoutsMin;
   if (!waits || state.sync.stalledAt !== commitIndexOf(state)) {
     state.sync.stalledAt = commitIndexOf(state);
     state.sync.stalledTick = state.tick;
@@ -68,7 +71,7 @@ export function askIfStalled(state: State): Effect[] {
   }
   // In a slow round, the answer would only bring entries that this node has.
   const isLacking = state.sync.aheadIndex > lastIndex(state.tail);
-  const patience = Math.max(2 * state.config.heartbeatTicks, isLacking ? 0 : patienceTicks(state));
+  const patience = isLacking ? 2 * state.config.heartbeatTicks : underWayTicks(state);
   if (state.tick - state.sync.stalledTick < patience || !mayAsk(state)) return [];
   // The first request goes to the leader, which learns from it that this node lacks certificates (passing.ts). If it passes them
   // anyway, they probably wait on its uplink, and an answer would add to that queue.

@@ -21,7 +21,7 @@ export function setRequests(
   { from, to }: { readonly from: number; readonly to: number },
   isMember: boolean,
 ): void {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const block = blockOf(requests[at] ?? 0);
     let bits = 0;
     for (; at < to; at++) {

@@ -1,6 +1,6 @@
 /**
  * Tells a lost message from a slow round, as TCP does: by how long entries have lately taken from this node's log to their commit. Only
- * repeats depend on it, never the judgement of a leader, which could train it. Source: docs/internals/replication.md, Lost messages.
+ * repeats and requests for entries depend on it, never the judgement of a leader, which could train it. Source: docs/internals/consensus.md, Commit.
  */
 import type { State } from "../state.ts";
 import { lastIndex } from "../tail.ts";

@@ -14,14 +14,14 @@ import {
   sameBytes,
   type TermProof,
 } from "../../wire/types.ts";
-import { mayAsk } from "../catch-up/pauses.ts";
+import { askNextForLock, seekLock } from "../catch-up/fetch-lock.ts";
 import { becomeLeader } from "../lead.ts";
 import { holds, holdsLockChain, restoreLockChain } from "../log.ts";
 import type { Effect, Outgoing } from "../protocol.ts";
 import { commitIndexOf, comparePoints, followerOf, pointOf, rankOf, type State } from "../state.ts";
 import { dueTick } from "./due-tick.ts";
 import { updateHub, updateSeeking } from "./pings.ts";
-import { beginBackoff, extendTimer, leaderGivesUp, restartTimer, seesProgress } from "./timers.ts";
+import { beginStall, extendTimer, leaderGivesUp, restartTimer, seesProgress } from "./timers.ts";
 
 /**
  * Enters a higher term. This promises never again to acknowledge, certify or vote for a lower one. It takes a timeout
@@ -37,10 +37,8 @@ export function enterTerm(state: State, termProof: TermProof): Effect[] {
   else if (state.term > state.origin.term) state.endedTerms.failed++;
   if (state.acknowledged > 0) state.acknowledgedBefore = { term: state.term, index: state.acknowledged };
   state.term = term;
-  // A node that has only joined the others backs off like them. Otherwise they would disagree on when each candidate is due.
-  if (!isPlanned) beginBackoff(state);
-  // A quorum communicated without progress: the next term gets more time.
-  state.failedTerms++;
+  // A node that has only joined the others lengthens its timeouts like them. Otherwise they would disagree on when each candidate is due.
+  if (!isPlanned) beginStall(state).failedTerms++;
   state.askedTick = undefined;
   state.vote = undefined;
   state.acknowledged = 0 as LogIndex;
@@ -66,7 +64,7 @@ export function enterTerm(state: State, termProof: TermProof): Effect[] {
 /** True if the term ends although its leader works: it has committed until now, is connected, and has told no lie. */
 function isHandOver(state: State): boolean {
   const { role, tick, config } = state;
-  if (state.backoff > 0 || !seesProgress(state)) return false;
+  if (state.stall !== undefined || !seesProgress(state)) return false;
   if (role.kind !== "follower") return true;
   return !role.hasLied && (role.closed === undefined || tick - role.closed.tick > config.electionTimeoutTicksMin);
 }
@@ -176,29 +174,7 @@ export function onRequestVoteResponse(state: State, response: RequestVoteRespons
   if (voterLock === undefined || voterLock.index < commitIndexOf(state)) return [];
   if (comparePoints(voterLock, pointOf(state, state.lock)) <= 0) return [];
   if (holds(state, voterLock)) return raiseLock(state, voterLock);
-  const isHighest = [...role.shownLocks.values()].every((shown) => comparePoints(voterLock, shown) > 0);
-  const before = role.shownLocks.get(voter);
-  if (before === undefined || comparePoints(voterLock, before) > 0) role.shownLocks.set(voter, voterLock);
-  // A liar that showed one higher lock after the other would otherwise be the only one that is ever asked.
-  return isHighest && before === undefined ? [requestChain(state, voter, voterLock)] : [];
-}
-
-/** A peer serves only its own lock. So a candidate asks `node` for the lock that it has shown, or else for the highest. */
-export function lockSoughtFrom({ role }: State, node: NodeId): Certificate | undefined {
-  if (role.kind !== "candidate") return undefined;
-  return role.shownLocks.get(node) ?? [...role.shownLocks.values()].sort(comparePoints).at(-1);
-}
-
-/** Asks `node` for the log up to a lock that it showed. */
-function requestChain(state: State, node: NodeId, lock: Certificate): Effect {
-  state.sync.askedNode = node;
-  state.sync.fetchTick = state.tick;
-  state.sync.fetchAttempts++;
-  state.sync.fetchFailures++;
-  const fromIndex = (commitIndexOf(state) + 1) as LogIndex;
-  state.sync.askedFrom = fromIndex;
-  const value = { node: state.config.self, fromIndex, want: pointOf(state, lock) };
-  return send({ kind: "body", to: [node], body: { $case: "syncRequest", value } });
+  return seekLock(state, role, voter, voterLock);
 }
 
 /** Adopts a higher lock that this node's log reaches. A candidate asks for votes again with it. */
@@ -220,15 +196,5 @@ export function repeatCandidacy(state: State): Effect[] {
   const { role, config } = state;
   if (role.kind !== "candidate" || state.tick - role.askedTick < 2 * config.heartbeatTicks) return [];
   role.askedTick = state.tick;
-  const release = requestVote(state);
-  const others = state.validators.filter((node) => node !== config.self);
-  const effects: Effect[] = [{ kind: "write", write: {}, release }];
-  const node = others[state.sync.fetchAttempts % Math.max(1, others.length)];
-  if (node === undefined || !mayAsk(state)) return effects;
-  const sought = lockSoughtFrom(state, node);
-  return sought === undefined ? effects : [...effects, requestChain(state, node, sought)];
-}
-
-function send(message: Outgoing): Effect {
-  return { kind: "send", message };
+  return [{ kind: "write", write: {}, release: requestVote(state) }, ...askNextForLock(state)];
 }

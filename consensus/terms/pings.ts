@@ -5,7 +5,7 @@
 import type { NodeId, Ping, Term, TermProof } from "../../wire/types.ts";
 import type { Effect } from "../protocol.ts";
 import { leaderOf, type State } from "../state.ts";
-import { hasAskedRecently, isRecent, pingTicks, seesProgress, turnTicks } from "./timers.ts";
+import { hasAskedRecently, isRecent, pingTicks, scaled, seesProgress, turnTicks } from "./timers.ts";
 
 type Claims = Pick<Ping, "seeking" | "hears" | "hub">;
 
@@ -19,8 +19,6 @@ export type Contact = {
   timeoutTick?: number;
   /** When the peer's connection closed, unless it has greeted since. */
   closedTick?: number;
-  /** When this node last answered a TO of the peer (older-peers.ts). */
-  answeredTick?: number;
 };
 
 export function contactOf({ contacts }: State, node: NodeId): Contact {
@@ -29,9 +27,8 @@ export function contactOf({ contacts }: State, node: NodeId): Contact {
   return contact;
 }
 
-/** False for versions up to 0.12, which close the connection that brings a ping, and for peers that are not connected. */
-export function readsPings({ greetings }: State, node: NodeId): boolean {
-  return greetings.get(node)?.readsPings === true;
+function isConnected({ greetings }: State, node: NodeId): boolean {
+  return greetings.get(node) !== undefined;
 }
 
 /** Messages that were still being verified when their connection closed say nothing about the link. */
@@ -55,29 +52,32 @@ export function updateSeeking(state: State): void {
 }
 
 /**
- * True if the link to a peer seems to work in both directions. A TO shows only one direction, so it counts only where no ping can be
- * expected.
+ * True if the link to a peer seems to work in both directions. A TO shows only one direction, so it counts only until this node
+ * seeks.
  */
-function isLinked(state: State, node: NodeId, { heard, timeoutTick }: Contact): boolean {
+function isLinked(state: State, { heard, timeoutTick }: Contact): boolean {
   if (heard !== undefined) return heard.hears;
-  const expectsPing = isSeeking(state) && readsPings(state, node);
-  return !expectsPing && timeoutTick !== undefined && isRecent(state, timeoutTick);
+  return !isSeeking(state) && timeoutTick !== undefined && isRecent(state, timeoutTick);
 }
 
 /** True if messages of this peer arrive. */
 export function hears(state: State, node: NodeId): boolean {
   const contact = state.contacts.get(node);
-  return contact !== undefined && (contact.heard !== undefined || isLinked(state, node, contact));
+  return contact !== undefined && (contact.heard !== undefined || isLinked(state, contact));
 }
 
-/** Forgets old pings, and decides whether this node is a hub. When a timer fires, no ping from before the break is left. */
+/**
+ * Forgets old pings, and decides whether this node is a hub. When a timer fires, no ping from before the break is left. A ping's time
+ * grows like the timer: links that deliver in bursts would otherwise never show a quorum at once.
+ */
 export function updateHub(state: State): void {
   const { contacts, tick, config } = state;
+  const keptTicks = scaled(state, config.electionTimeoutTicksMin);
   let linked = 1;
   for (const [node, contact] of contacts) {
     const { heard, timeoutTick } = contact;
-    if (heard !== undefined && tick - heard.tick >= config.electionTimeoutTicksMin) contact.heard = undefined;
-    if (isLinked(state, node, contact)) linked++;
+    if (heard !== undefined && tick - heard.tick >= keptTicks) contact.heard = undefined;
+    if (isLinked(state, contact)) linked++;
     const hasRecentTimeout = timeoutTick !== undefined && isRecent(state, timeoutTick);
     if (contact.heard === undefined && !hasRecentTimeout && !isClosed(state, contact) && !isSeeking(state))
       contacts.delete(node);
@@ -97,7 +97,7 @@ export function mayPing({ seeksFromTick, contacts }: State): boolean {
 export function pingIfDue(state: State): Effect[] {
   if (!mayPing(state)) return [];
   const effects: Effect[] = [];
-  for (const node of readersOfPings(state)) {
+  for (const node of connectedPeers(state)) {
     if (!isSeeking(state) && state.contacts.get(node)?.heard?.seeking !== true) continue;
     const contact = contactOf(state, node);
     const { sent } = contact;
@@ -127,16 +127,16 @@ export function recordTimeout(state: State, node: NodeId): void {
  * term together, each would have to verify a quorum's signatures for every peer.
  */
 export function showTerm(state: State, node: NodeId): Effect[] {
-  return readsPings(state, node) ? [ping(state, node, claimsFor(state, node), state.termProof)] : [];
+  return isConnected(state, node) ? [ping(state, node, claimsFor(state, node), state.termProof)] : [];
 }
 
 /** The last pings of a leader that stops. Its TO follows, and must not make anyone count on its vote. */
 export function lastPings(state: State): Effect[] {
-  return readersOfPings(state).map((node) => ping(state, node, { seeking: false, hears: false, hub: false }));
+  return connectedPeers(state).map((node) => ping(state, node, { seeking: false, hears: false, hub: false }));
 }
 
-function readersOfPings(state: State): NodeId[] {
-  return state.validators.filter((node) => node !== state.config.self && readsPings(state, node));
+function connectedPeers(state: State): NodeId[] {
+  return state.validators.filter((node) => node !== state.config.self && isConnected(state, node));
 }
 
 function claimsFor(state: State, node: NodeId): Claims {

@@ -2,7 +2,7 @@
  * The one rule against slow leaders. A follower adds up the time in which a command is late: it has known the command for a fixed part
  * of the election timeout, and has not applied it. When the sum reaches its allowance, the follower asks for the next term.
  * Nothing here depends on how fast the cluster usually is, since a leader could influence that.
- * Source: docs/internals/slow-leaders.md.
+ * Source: docs/internals/elections.md, Slow leaders.
  */
 import { gather, type Row } from "../../wire/entries.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
@@ -93,7 +93,7 @@ function judge(state: State, suspicion: Suspicion, wholeLag: number): Effect[] {
   const mayShow = since < lateBefore && state.tick >= suspicion.showsFromTick;
   const effects = mayShow ? showLate(state, suspicion, lateCommands(state, suspicion, oldest, lateBefore)) : [];
   // Without any progress, the election timer decides: it grows until it outlasts the delays of the network.
-  if (suspicion.lateTicks < allowanceOf(state) || state.backoff > 0) return effects;
+  if (suspicion.lateTicks < allowanceOf(state) || state.stall !== undefined) return effects;
   // The request is repeated while commands are late.
   suspicion.lateTicks = allowanceOf(state) - config.electionTimeoutTicksMin;
   const text = `commands wait long in term ${term}: asking for a hand-over to another leader`;

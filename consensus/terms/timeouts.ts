@@ -3,14 +3,13 @@
  * and Q TOs make a timeout certificate. Source: docs/internals/elections.md, Asking, Entering.
  */
 import { endorsementsOf } from "../../wire/certificate.ts";
-import type { NodeId, Ping, Signature, Term, Timeout } from "../../wire/types.ts";
+import type { Ping, Signature, Term, Timeout } from "../../wire/types.ts";
 import type { Effect, Outgoing } from "../protocol.ts";
 import { leaderOf, type State } from "../state.ts";
 import { candidacyIfDue, enterTerm } from "./election.ts";
-import { answerOlderPeer, supportWithoutProof } from "./older-peers.ts";
 import { isSeeking, lastPings, pingIfDue, recordPing, recordTimeout, showTerm, updateHub } from "./pings.ts";
 import {
-  beginBackoff,
+  beginStall,
   drawTimeout,
   hasAskedRecently,
   isRecent,
@@ -28,7 +27,7 @@ export function giveUpTerm(state: State): Effect[] {
   const value: Timeout = { term: (state.term + 1) as Term, node: state.config.self };
   const message: Outgoing = { kind: "body", to: "everyone", body: { $case: "timeout", value } };
   // Votes wait for the disk. If the TO of a failed election overtook them, a stalled disk would lengthen the timeouts again and again.
-  const endsElection = state.backoff > 0 && state.failedTerms > 0 && leaderOf(state) === undefined;
+  const endsElection = (state.stall?.failedTerms ?? 0) > 0 && leaderOf(state) === undefined;
   return [endsElection ? { kind: "write", write: {}, release: [message] } : { kind: "send", message }];
 }
 
@@ -39,62 +38,21 @@ export function repeatTimeout(state: State): Effect[] {
   return isDue && isSeeking(state) && !seesProgress(state) ? giveUpTerm(state) : [];
 }
 
-export function onDisconnected({ role, tick, contacts, validators, config }: State, node: NodeId): Effect[] {
-  if (role.kind === "follower" && role.leader === node) role.closed = { tick, heardTick: tick };
-  if (node !== config.self && validators.includes(node)) contacts.set(node, { closedTick: tick });
-  return [];
-}
-
-/** A dialer replaces its connection now and then. If the leader is back at once, its process has not ended. */
-export function onGreeted({ role, tick, config, contacts }: State, node: NodeId): void {
-  if (contacts.get(node)?.closedTick !== undefined) contacts.delete(node);
-  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return;
-  if (tick - role.closed.tick <= config.heartbeatTicks) role.closed = undefined;
-}
-
-/** Once all other validators have greeted a restarted node, any leader has a connection to it, and its heartbeat comes soon. */
-export function awaitFirstLeader(state: State): void {
-  const { config, validators, greetings, tick } = state;
-  if (config.firstLeaderTicks === undefined || state.firstLeaderTick > 0) return;
-  if (validators.every((node) => node === config.self || greetings.has(node)))
-    state.firstLeaderTick = tick + config.firstLeaderTicks;
-}
-
-/** True at the tick at which that heartbeat is overdue, as it is after a restart of the whole cluster. */
-export function isFirstLeaderMissing(state: State): boolean {
-  const isAsStarted = state.enteredTick === 0 && state.backoff === 0;
-  return state.tick === state.firstLeaderTick && isAsStarted && leaderOf(state) === undefined;
-}
-
-/** The leader's connection has just closed, and now its address refuses one: its process has ended, so no heartbeat is waited for. */
-export function onRefused(state: State, node: NodeId): Effect[] {
-  const { role, askedTick, tick, config } = state;
-  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return [];
-  return tick - role.closed.tick > config.heartbeatTicks || askedTick !== undefined ? [] : onTimerFired(state);
-}
-
 /** A leader that stops gives up its term, and its followers join at once. It must handle no later event: it could be elected again. */
 export function onStopping(state: State): Effect[] {
   return state.role.kind === "leader" ? [...lastPings(state), ...giveUpTerm(state)] : [];
 }
 
 /**
- * True at the tick at which a heartbeat is overdue, soon after the leader's connection has closed. One that is alive dials again at
- * once. A single AE does not show that: it may have waited at the verifier.
+ * The election timer has fired, or the leader is gone. The timer runs on at its configured length, so that its firings measure the time
+ * without progress.
  */
-export function isLeaderGone({ role, tick, config }: State): boolean {
-  const closed = role.kind === "follower" ? role.closed : undefined;
-  if (closed === undefined || tick - closed.tick >= config.electionTimeoutTicksMin) return false;
-  return tick === closed.heardTick + Math.ceil(1.5 * config.heartbeatTicks);
-}
-
-/** The election timer fired. It keeps running at its configured length, so that `backoff` measures the time without progress. */
-export function onTimerFired(state: State): Effect[] {
+export function onNoProgress(state: State): Effect[] {
   const isFirst = state.term === state.origin.term;
   const text = `${isFirst ? "holding the first election" : "no progress"}: asking for term ${state.term + 1}`;
-  const isNews = state.backoff === 0 || state.askedTick === undefined;
-  if (state.backoff === 0) beginBackoff(state);
-  else state.backoff++;
+  const isNews = state.stall === undefined || state.askedTick === undefined;
+  if (state.stall === undefined) beginStall(state);
+  else state.stall.firings++;
   state.deadlineTick = state.tick + drawTimeout(state);
   return [...(isNews ? [{ kind: "note", level: "info", text } as const] : []), ...giveUpTerm(state)];
 }
@@ -104,7 +62,7 @@ export function onTimeout(state: State, value: Timeout, signature: Signature): E
   const { timeouts, tick, quorum } = state;
   if (node !== state.config.self) recordTimeout(state, node);
   updateHub(state);
-  if (term <= state.term) return [...answerOlderPeer(state, value), ...candidacyIfDue(state)];
+  if (term <= state.term) return candidacyIfDue(state);
   if (term > state.term + 1) return [];
   timeouts.set(node, { signature, tick });
   if (timeouts.size < quorum) return joinOthers(state);
@@ -125,6 +83,16 @@ export function onPing(state: State, ping: Ping): Effect[] {
   return [...entered, ...shown, ...candidacyIfDue(state), ...pingIfDue(state)];
 }
 
+/**
+ * Stores before version 0.13 have no proof of their term, and any proof can be damaged. Such a node helps a peer that is behind to
+ * advance one term at a time.
+ */
+function supportWithoutProof({ termProof, config }: State, { node, term }: Ping): Effect[] {
+  if (termProof !== undefined) return [];
+  const value: Timeout = { term: (term + 1) as Term, node: config.self };
+  return [{ kind: "send", message: { kind: "body", to: [node], body: { $case: "timeout", value } } }];
+}
+
 /** In longest election timeouts. A node that still wants another leader repeats its TO much sooner. */
 const timeoutsKept = 8;
 
@@ -134,7 +102,7 @@ const timeoutsKept = 8;
  */
 export function forgetOldTimeouts(state: State): void {
   const { timeouts, config, tick } = state;
-  if (state.backoff > 0) return;
+  if (state.stall !== undefined) return;
   const keptTicks = timeoutsKept * config.electionTimeoutTicksMax;
   for (const [node, timeout] of timeouts) {
     if (tick - timeout.tick < keptTicks) continue;

@@ -1,5 +1,5 @@
 /** The election timer, and the other times of elections, in ticks. Source: docs/internals/elections.md, Timers. */
-import type { State } from "../state.ts";
+import type { Stall, State } from "../state.ts";
 
 /** Restarts the election timer with a random timeout, which is longer for each term that failed. */
 export function restartTimer(state: State): void {
@@ -20,15 +20,14 @@ export function pauseTimer(state: State): void {
 
 /** There was progress: timeouts return to their shortest length. */
 export function resetTimeouts(state: State): void {
-  state.backoff = 0;
+  state.stall = undefined;
   restartTimer(state);
 }
 
 /** The first sign that there is no progress: from now on, each new term lengthens the timeouts. */
-export function beginBackoff(state: State): void {
-  if (state.backoff > 0) return;
-  state.backoff = 1;
-  state.failedTerms = 0;
+export function beginStall(state: State): Stall {
+  state.stall ??= { firings: 1, failedTerms: 0 };
+  return state.stall;
 }
 
 /** True if this node has a leader, and has seen progress within the shortest election timeout. */
@@ -67,13 +66,12 @@ const scaleMax = 64;
  * in a row, so with doubling the wait for an honest leader would be exponential in n.
  */
 export function scaled(state: State, ticks: number): number {
-  // Progress resets `backoff` alone.
-  return state.backoff === 0 ? ticks : ticks * Math.min(state.failedTerms + 1, scaleMax);
+  return ticks * Math.min((state.stall?.failedTerms ?? 0) + 1, scaleMax);
 }
 
 /** A turn, in shortest election timeouts: enough for one election, while three more fit into a term. */
 const turnPart = 1 / 4;
-/** The time between two pings. A ping counts for the shortest election timeout, so a few in a row may get lost. */
+/** The time between two pings. A ping counts for at least the shortest election timeout, so a few in a row may get lost. */
 const pingPart = 1 / 5;
 
 export function turnTicks({ config }: State): number {

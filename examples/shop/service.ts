@@ -3,15 +3,14 @@ import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
-import { openLedger, principalOf, Refused, readSignedCall, type SignedFile } from "juno-bft/http";
+import { openLedger, Refused, readSignedCall, type SignedFile } from "juno-bft/http";
 import { money } from "./money.ts";
 import { shop } from "./shop.ts";
 
 const ledger = openLedger(process.env.GATEWAY ?? "http://localhost:10300");
 const [store, bank] = [ledger.contract(shop), ledger.contract(money)];
 const genesis = await ledger.genesis();
-// `juno up` gives the gateway the last client's key.
-const seller = principalOf(genesis.clients.at(-1)?.publicKey ?? "");
+const seller = await ledger.principal();
 const vouchers = { issuer: seller, code: "EUR" };
 
 const bodyBytesMax = 16_000;

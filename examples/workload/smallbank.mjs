@@ -1,5 +1,19 @@
 // SmallBank, after H-Store's version: juno bench throughput --workload smallbank.mjs --accounts 10000
-// docs/benchmarking.md names the source and the differences.
+//
+// Tables, transactions, shares and amounts follow src/benchmarks/edu/brown/benchmark/smallbank of
+// github.com/apavlo/h-store at 0f3fc4d. Five files were opened at other commits: the loader at bade476, Balance at
+// 41154d2, SendPayment at 6b491bd, TransactSavings at 7c30202, and smallbank.properties at ff5e3be. The differences:
+//
+// - There are `--accounts` customers, not a million, and their names are not padded with zeros.
+// - Hot customers get the 90 % that H-Store's properties file suggests; its default is none.
+// - The two customers of a transaction always differ, and there are no partitions.
+// - Amounts are whole cents. First balances are spread evenly from $10,000 to $50,000, not in a random bell curve.
+// - `amalgamate` conserves money, `transactSavings` adds its amount, and `writeCheck` without funds takes $1 more.
+//   H-Store's procedures subtract in all three places.
+// - A result has the changed rows, not their count. Clients sign each command, and check the signed answers.
+//
+// `balance` is ordered in the log like the others; a query would be cheaper. Commands run one after the other, so hot
+// accounts cause no conflicts. Since `amalgamate` empties accounts, the share of refused payments rises at first.
 
 /** A payment from an account without funds is meant to be refused. */
 export const allowRefusals = true;

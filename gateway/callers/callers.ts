@@ -1,20 +1,22 @@
 /**
- * Finds out who sends a request: a caller that the configuration names, one of the OIDC provider, or one without a name.
+ * Finds out who sends a request: a caller that the configuration names, one of the OIDC provider, or the gateway's own user.
  *
  * In    the header Authorization; the configuration file, whenever it has changed
  * Out   the caller, or why there is none
  * Owns  each caller's allowance of requests
+ * Rule  only the gateway's own user and root are answered without a token
  * Rule  a gateway that has had a named caller never again answers without a token while it runs
  */
 import { setMaxListeners } from "node:events";
 import { statSync } from "node:fs";
-import type { IncomingHttpHeaders } from "node:http";
 import { bearerOf, hasToken } from "../../cluster/http/guards.ts";
+import type { HttpRequest } from "../../cluster/http/server.ts";
 import { type CallerConfig, type GatewayConfig, rateDefault, tokenHash } from "../../config/gateway-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { keyPrefixOf } from "../commands/key-owners.ts";
 import { callersLookMs } from "../limits.ts";
 import type { NoCaller, VerifyToken } from "./oidc.ts";
+import { isOwnUser } from "./own-user.ts";
 import type { Scopes } from "./scopes.ts";
 
 export type Caller = {
@@ -53,8 +55,14 @@ export type Callers = {
 
 const never = endOfStreams().signal;
 
-/** The name of a caller without a token, where none is needed. */
-export const anyone = "(anyone)";
+/** The name of the gateway's own user or root, on a gateway without tokens. */
+export const ownUser = "(own user)";
+
+const stranger: NoCaller = {
+  code: "no-token",
+  detail:
+    "without a token, this gateway answers only its own user and root, and only on Linux; its operator makes a token with juno gateway token",
+};
 
 /** The caller of open routes. */
 export const nobody: Caller = { name: "", scopes: [], keyPrefix: "", spend: () => 0, revoked: never };
@@ -97,12 +105,14 @@ export function hasNames({ unnamed }: Callers): boolean {
 export async function identify(
   callers: Callers,
   shared: string | undefined,
-  headers: IncomingHttpHeaders,
+  { headers, socket }: HttpRequest,
 ): Promise<Caller | NoCaller> {
   followFile(callers);
   const isNamed = hasNames(callers);
-  if (shared === undefined && !isNamed)
-    return { ...nobody, name: anyone, scopes: "all", revoked: callers.unnamed.signal };
+  if (shared === undefined && !isNamed) {
+    if (!(await isOwnUser(socket))) return stranger;
+    return { ...nobody, name: ownUser, scopes: "all", revoked: callers.unnamed.signal };
+  }
   if (shared !== undefined && hasToken(shared, headers))
     return { ...nobody, name: "(tokenFile)", scopes: "all", keyPrefix: isNamed ? keyPrefixOf("(tokenFile)") : "" };
   const token = bearerOf(headers) ?? "";

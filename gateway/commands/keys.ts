@@ -16,12 +16,12 @@ import {
   type Database,
   integerOf,
   openDatabase,
-  pragma,
   type Statement,
   textOf,
 } from "../../ledger/sqlite.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { applyMs, clockSaveMs, expireMs, keyGraceMs } from "../limits.ts";
+import { migrateKeys } from "../migrations/migrate-keys.ts";
 import { rowChecksum } from "../row-checksum.ts";
 import { disownKeys } from "./key-owners.ts";
 
@@ -29,7 +29,7 @@ export type KeyedCommand = {
   readonly key: string;
   /** Its position in the request's batch, from 0. */
   readonly position: number;
-  /** The hash of the request's commands; version 0.2 hashed the body's bytes. */
+  /** The hash of the request's commands; in rows of version 0.2, that of the body's bytes. */
   readonly body: Uint8Array;
   readonly request: RequestId;
   /** The bytes that were sent; empty once there is a result, or will be none. */
@@ -95,33 +95,6 @@ const schema = `
   CREATE INDEX IF NOT EXISTS unfinished ON command (request) WHERE outcome IS NULL AND failure IS NULL;
 `;
 
-/** Version 0.2 kept no times, and took the quotes of a key for a part of it. */
-const unquoted = String.raw`replace(replace(substr(key, 2, length(key) - 2), '\"', '"'), '\\', '\')`;
-const migration = `
-  CREATE TABLE age (key TEXT PRIMARY KEY, written_ms INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-  CREATE INDEX by_age ON age (written_ms);
-  CREATE TABLE note (key TEXT NOT NULL, name TEXT NOT NULL, text TEXT NOT NULL, PRIMARY KEY (key, name)) STRICT;
-  UPDATE OR IGNORE command SET key = ${unquoted} WHERE key GLOB '"?*"';
-  INSERT INTO age SELECT DISTINCT key, unixepoch() * 1000 FROM command;
-  PRAGMA user_version = 1;
-`;
-
-/** Up to version 0.3, keys had the machine's time. The keys' own clock starts at the newest of them, unless that lies in the future. */
-const clockMigration = `
-  CREATE TABLE clock (ms INTEGER NOT NULL) STRICT;
-  INSERT INTO clock SELECT min(unixepoch() * 1000, coalesce(max(written_ms), unixepoch() * 1000)) FROM age;
-  UPDATE age SET written_ms = (SELECT ms FROM clock) WHERE written_ms > (SELECT ms FROM clock);
-`;
-
-/**
- * Version 0.3 would miss the keys of named callers, and take the times for the machine's. It checks no version number, so a view takes the
- * place of a table that it needs: its start then fails with this text.
- */
-const barrierMigration = `
-  ALTER TABLE note RENAME TO key_note;
-  CREATE VIEW note AS SELECT * FROM "note, since Juno 0.4 has used these keys. To go back, run juno gateway downgrade --config FILE with version 0.4";
-`;
-
 const queries = {
   begin: "BEGIN",
   commit: "COMMIT",
@@ -161,16 +134,7 @@ export function keysFileIn(folder: string): string {
 export function openKeys(folder: string, limits: KeyLimits): Keys {
   const db = openDatabase(keysFileIn(folder), "write");
   db.exec(schema);
-  if (pragma(db, "user_version") === 0) db.exec(`BEGIN; ${migration} COMMIT`);
-  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'clock'").get() === undefined)
-    db.exec(`BEGIN; ${clockMigration} COMMIT`);
-  // Results that earlier versions wrote have no checksum.
-  if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'sum'").get() === undefined)
-    db.exec("ALTER TABLE command ADD COLUMN sum INTEGER");
-  if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'short'").get() === undefined)
-    db.exec("ALTER TABLE command ADD COLUMN short INTEGER");
-  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'key_note'").get() === undefined)
-    db.exec(`BEGIN; ${barrierMigration} COMMIT`);
+  migrateKeys(db);
   const last = db.prepare("SELECT max(ms, coalesce((SELECT max(written_ms) FROM age), 0)) AS ms FROM clock").get();
   const savedMs = numberOf(last?.ms);
   const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
@@ -303,7 +267,7 @@ export function readNote({ statements }: Keys, key: string, name: NoteName): str
 export function writeNote(keys: Keys, key: string, name: NoteName, text: string): boolean {
   enqueue(keys, key, () => {
     keys.statements.writeNote.run(key, name, text);
-    // A row of its own, since version 0.3 cannot write a table with a further column. It never replaces these two notes.
+    // The checksum has a row of its own. Notes from before version 0.4 have none.
     if (name === "result" || name === "receipt")
       keys.statements.writeNote.run(key, `${name} sum`, String(rowChecksum(key, text)));
   });
@@ -413,23 +377,6 @@ function removeOldest(keys: Keys): boolean {
 /** For a gateway without named callers, which would not find their keys. */
 export function forgetOwners(keys: Keys): void {
   inWrite(keys, "FULL", () => disownKeys(keys.db));
-}
-
-/** Converts the file for version 0.3; each key keeps its age. Returns the number of keys that several callers have used. */
-export function downgradeKeys(folder: string): number {
-  const keys = openKeys(folder, unlimited);
-  let shared = 0;
-  try {
-    inWrite(keys, "FULL", () => {
-      shared = disownKeys(keys.db);
-      keys.db.prepare("UPDATE age SET written_ms = written_ms + ?").run(Date.now() - nowOf(keys));
-      keys.db.exec("DROP TABLE clock; DROP VIEW note; ALTER TABLE key_note RENAME TO note");
-    });
-    return shared;
-  } finally {
-    clearInterval(keys.ticker);
-    keys.db.close();
-  }
 }
 
 /** Copies the keys of a gateway, running or not, into a new file. Throws SQLite's errors. */

@@ -1,24 +1,27 @@
 /** The answer to a call or a query, with its events and its receipt. */
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { GatewayError, type QueryResult, Refused, type Result, StillPending } from "../../sdk/index.ts";
+import { GatewayError, type QueryResult, StillPending } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
-import { messageOf, refusalOf } from "./format.ts";
+import { messageOf } from "./format.ts";
+import type { Sent } from "./open-commands.ts";
 import { entryLink, isolated } from "./parts.ts";
 import { useLoaded } from "./polling.ts";
 import { modulesOf, type Typing, typedEvents } from "./typing.ts";
 import { callText, Members, Value } from "./values.ts";
 
 export type Notice = { readonly kind: "waiting" | "bad" | "warning"; readonly text: string };
-type Answer = Notice | { readonly kind: "result"; readonly result: QueryResult & Pick<Result, "events"> };
+type Answer =
+  Notice | { readonly kind: "result"; readonly result: QueryResult & Partial<Pick<Sent, "events" | "isEarlier">> };
 
 export const waiting: Notice = { kind: "waiting", text: "Waiting until enough validators agree…" };
 
+export const earlierNote = "This is the result of your earlier command, which was not repeated: ";
+
 export function failureOf(error: unknown): Notice {
-  if (error instanceof Refused) return { kind: "bad", text: `Refused: ${refusalOf(error.result.text)}` };
   if (error instanceof StillPending) {
     const text =
-      "No agreement yet. The command may still take effect: send it again on this page to learn its result. It takes effect once.";
+      "No agreement yet. The command may still take effect: send it again in this browser to learn its result. It takes effect once.";
     return { kind: "warning", text };
   }
   const isNever = error instanceof GatewayError && error.effect === "never";
@@ -34,8 +37,7 @@ export function useAnswer(): {
     setAnswer(waiting);
     request().then(
       (result) => setAnswer({ kind: "result", result }),
-      (error: unknown) =>
-        setAnswer(error instanceof Refused ? { kind: "result", result: error.result } : failureOf(error)),
+      (error: unknown) => setAnswer(failureOf(error)),
     );
   };
   return { answer, ask };
@@ -51,7 +53,7 @@ export function Answered({ api, answer, typing }: Props): ComponentChild {
     [api, answer],
   );
   if (answer?.kind !== "result") return h("output", { class: `said said-${answer?.kind}` }, answer?.text);
-  const { ok, index, text, value, events = [], receipt } = answer.result;
+  const { ok, index, text, value, events = [], receipt, isEarlier } = answer.result;
   // Without a type, only the text tells a time from a number.
   const hasTime = typing === undefined && /\d{4}-\d\d-\d\dT\d\d:/.test(text);
   const shown = text.startsWith("() for")
@@ -63,6 +65,7 @@ export function Answered({ api, answer, typing }: Props): ComponentChild {
   return h(
     "output",
     { class: `said said-${ok ? "good" : "bad"}` },
+    isEarlier && earlierNote,
     h("strong", null, ok ? shown : `Refused: ${text}`),
     [" at index ", entryLink(index), ". "],
     receipt ? h("a", { href, download: `receipt-${index}.json` }, "Save the receipt") : null,

@@ -1,22 +1,18 @@
 /** The gateway that this page comes from. */
 
+import { EventSourceParserStream } from "eventsource-parser/stream";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
+import { type EntryFilter, queryOf } from "../../sdk/events.ts";
 import { changesOf, openGateway } from "../../sdk/http.ts";
-import {
-  type Account,
-  type Command,
-  GatewayError,
-  type HttpLedger,
-  openLedger,
-  Refused,
-  type Result,
-  StillPending,
-} from "../../sdk/index.ts";
+import { type Account, type Entry, GatewayError, type HttpLedger } from "../../sdk/index.ts";
+import { ledgerAt } from "../../sdk/ledger.ts";
 import { pageOf, type RowOptions, type RowPage, searchOf } from "../../sdk/rows.ts";
+import { withStaleReads } from "../../sdk/stale-reads.ts";
 import type { ModuleSummary, PublishedModule } from "../../sdk/types.ts";
 import type { ClusterAnswer } from "./cluster-view.ts";
 import type { FloodEvent } from "./flood.ts";
+import { type OpenCommands, openCommands } from "./open-commands.ts";
 import type { SavedFile } from "./parts.ts";
 import type { Types } from "./typing.ts";
 
@@ -25,6 +21,7 @@ export type Member = {
   readonly id: number;
   readonly name: string;
   readonly principal: string;
+  readonly key?: string;
   readonly former: readonly string[];
 };
 
@@ -50,23 +47,25 @@ export type Api = {
   readonly page: (table: string, options: RowOptions) => Promise<RowPage>;
   /** Begins with the gateway's first entry if it no longer has `from`. */
   readonly entriesFrom: HttpLedger["entries"];
-  /** A command whose effect is unknown keeps its key, so sending it again pays once. Calls get a receipt. */
-  readonly send: (command: Command) => Promise<Result>;
+  /** The last entries below an index that pass the filter. */
+  readonly entriesBefore: (before: number, limit: number, filter: EntryFilter) => Promise<readonly Entry[]>;
+  readonly commands: OpenCommands;
 };
 
-const patienceMs = 15_000;
 /** A frozen gateway keeps its connections open. A busy one answers well within this time, after which its threads count as stuck. */
 const pollMsMax = 10_000;
 /** The log asks for types every second, and modules are rarely upgraded. */
 const interfaceKeptMs = 30_000;
 
-export function openApi(token: string | undefined): Api {
+/** Reads accept old answers only while `showsLag`, so the page never shows one without saying so. */
+export function openApi(token: string | undefined, showsLag: () => boolean): Api {
   // A proxy may serve the page under a path.
   const url = new URL(".", location.href).href;
-  const gateway = openGateway(url, token);
-  // An open page may outlast its cluster, and the next one begins at index 1.
-  const ledger = openLedger(url, { staleReads: true, ...(token !== undefined && { token }) });
-  const openKeys = new Map<string, string | undefined>();
+  const plain = openGateway(url, token);
+  // It does not wait for indexes that it has seen: an open page may outlast its cluster, and the next one begins at 1.
+  const gateway = withStaleReads(plain, showsLag);
+  const ledger = ledgerAt(gateway);
+  const commands = openCommands(ledger, token);
   const module: Api["module"] = (path) =>
     gateway.json(`/v1/modules/${path.split("/").map(encodeURIComponent).join("/")}`);
   const interfaceOf = interfaceReader(module);
@@ -87,22 +86,37 @@ export function openApi(token: string | undefined): Api {
       const given = /filename="(.+)"/.exec(answer.headers.get("Content-Disposition") ?? "")?.[1];
       return { name: given ?? `${part}.csv`, content: await answer.blob() };
     },
-    send: (command) => sendOnce(ledger, openKeys, command),
-    members: async () => (await gateway.json<{ members: Member[] }>("/v1/members")).members,
+    commands,
+    // Every view needs the names, also before the page knows of a lag.
+    members: async () => (await plain.json<{ members: Member[] }>("/v1/members?stale=1")).members,
     changes: () => changesOf(gateway),
     page: (table, options) => pageOf(gateway, table, options),
     entriesFrom: (from, ...rest) =>
-      ledger.entries(from, ...rest).catch((error: unknown) => {
-        if (!(error instanceof GatewayError) || error.code !== "gone") throw error;
-        return ledger.entries(Number(error.problem.first), ...rest);
-      }),
+      ledger.entries(from, ...rest).catch((error: unknown) => ledger.entries(firstKept(error), ...rest)),
+    entriesBefore: async (before, limit, filter) => {
+      const path = `/v1/entries${queryOf({ from: -limit, limit }, filter)}&before=${before}`;
+      try {
+        return (await gateway.json<{ entries: Entry[] }>(path)).entries;
+      } catch (error) {
+        return (await ledger.entries(firstKept(error), limit, filter)).filter(({ index }) => index < before);
+      }
+    },
     cluster: () => gateway.json("/v1/cluster", { signal: AbortSignal.timeout(pollMsMax) }),
     flood: async function* (count, batched, signal) {
       const { body } = await gateway.request("/v1/flood", { method: "POST", body: { count, batched }, signal });
-      for await (const [name, data] of eventsOf(body)) yield { [name]: JSON.parse(data) };
+      // Safari cannot iterate over a stream.
+      const events = body?.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
+      for (let next = await events?.read(); next?.done === false; next = await events?.read())
+        yield { [next.value.event ?? "message"]: JSON.parse(next.value.data) };
     },
     modules: async () => (await gateway.json<{ modules: ModuleSummary[] }>("/v1/modules")).modules,
   };
+}
+
+/** The gateway's first entry, if the error says that earlier ones are gone. Throws any other error again. */
+function firstKept(error: unknown): number {
+  if (!(error instanceof GatewayError) || error.code !== "gone") throw error;
+  return Number(error.problem.first);
 }
 
 /** Resolves with undefined for a path without a module, which a refused call may name. */
@@ -125,43 +139,4 @@ function interfaceReader(module: Api["module"]): (path: string) => Promise<Modul
     kept.set(path, { found, until: Date.now() + keptMs });
     return found;
   };
-}
-
-async function sendOnce(
-  ledger: HttpLedger,
-  openKeys: Map<string, string | undefined>,
-  command: Command,
-): Promise<Result> {
-  const id = JSON.stringify(command);
-  try {
-    const options = {
-      key: openKeys.get(id),
-      receipt: typeof command !== "string",
-      signal: AbortSignal.timeout(patienceMs),
-    };
-    const result = await ledger.send(command, options);
-    openKeys.delete(id);
-    return result;
-  } catch (error) {
-    if (error instanceof StillPending) openKeys.set(id, error.key);
-    if (error instanceof Refused) openKeys.delete(id);
-    throw error;
-  }
-}
-
-/** Server-sent events, each with its name and one line of data. */
-async function* eventsOf(body: Response["body"]): AsyncGenerator<readonly [string, string], void, undefined> {
-  if (body === null) return;
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const events = (rest + value).split("\n\n");
-    rest = events.pop() ?? "";
-    for (const event of events) {
-      const [, name, data] = /^event: (\w+)\ndata: (.*)$/.exec(event) ?? [];
-      if (name !== undefined && data !== undefined) yield [name, data];
-    }
-  }
 }

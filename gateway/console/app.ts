@@ -1,7 +1,7 @@
 /** The page: the cluster's health, the search box and the tabs, and below them the view that the address names. */
 
 import { type ComponentChild, h } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { GatewayError } from "../../sdk/index.ts";
 import { type Address, hrefOf, readAddress } from "./address.ts";
 import { openApi } from "./api.ts";
@@ -13,11 +13,12 @@ import { Deals } from "./deals.ts";
 import { Log } from "./entries.ts";
 import { EntryView } from "./entry-view.ts";
 import { advance, emptyHistory, type History } from "./history.ts";
-import { LagNotice } from "./lag-notice.ts";
+import { LagNotice, lagOf } from "./lag-notice.ts";
 import { MemberView } from "./member-view.ts";
+import { OpenCommands } from "./open-commands-view.ts";
 import { healthOf } from "./overview.ts";
 import { failure, panel, type ViewProps } from "./parts.ts";
-import { usePolling } from "./polling.ts";
+import { readAgain, usePolling } from "./polling.ts";
 import { Receipts } from "./receipts.ts";
 import { SearchBox, SearchView } from "./search-view.ts";
 import { TokenForm } from "./token-form.ts";
@@ -37,10 +38,18 @@ const tabs = {
 } as const;
 
 export function App(): ComponentChild {
-  const [token, setToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
-  const api = useMemo(() => openApi(token), [token]);
+  const [token, setToken] = useState(firstToken);
+  const showsLag = useRef(false);
+  const api = useMemo(() => openApi(token, () => showsLag.current), [token]);
   const address = useAddress();
   const cluster = usePolling(api.cluster, 1_000);
+  const isOld = lagOf(cluster.value?.gateway) !== undefined;
+  useEffect(() => {
+    if (showsLag.current === isOld) return;
+    showsLag.current = isOld;
+    // No old figure may stay when the notice goes.
+    readAgain();
+  }, [isOld]);
   const { value: members } = usePolling(api.members, 5_000);
   const [history, setHistory] = useState<History>(emptyHistory);
   useEffect(() => {
@@ -59,12 +68,13 @@ export function App(): ComponentChild {
   const isSilent = cluster.error !== undefined;
   const gateway = cluster.value?.gateway;
   return [
-    h(Header, { address, history, isSilent }),
+    h(Header, { address, history, error: cluster.error }),
     h(
       "main",
       { class: isSilent ? "stale" : "" },
       // That tab has the notice below the nodes' own figures, which are not behind.
-      (address.path[0] ?? "cluster") !== "cluster" && h(LagNotice, { behind: gateway?.behind }),
+      (address.path[0] ?? "cluster") !== "cluster" && h(LagNotice, { gateway }),
+      gateway !== undefined && h(OpenCommands, { api }),
       members !== undefined &&
         gateway !== undefined &&
         h(
@@ -74,6 +84,16 @@ export function App(): ComponentChild {
         ),
     ),
   ];
+}
+
+/** The link that `juno up` prints may have the token. It leaves the address at once, so that nobody passes it on. */
+function firstToken(): string | undefined {
+  const given = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (given !== null && location.hash.startsWith("#token=")) {
+    sessionStorage.setItem(tokenKey, given);
+    history.replaceState(null, "", "#/");
+  }
+  return sessionStorage.getItem(tokenKey) ?? undefined;
 }
 
 function useAddress(): Address {
@@ -91,10 +111,10 @@ function useAddress(): Address {
   return address;
 }
 
-type HeaderProps = { readonly address: Address; readonly history: History; readonly isSilent: boolean };
+type HeaderProps = { readonly address: Address; readonly history: History; readonly error: unknown };
 
-function Header({ address, history: { last: view }, isSilent }: HeaderProps): ComponentChild {
-  const health = view && healthOf(view);
+function Header({ address, history: { last: view }, error }: HeaderProps): ComponentChild {
+  const health = error === undefined ? view && healthOf(view) : { level: "bad", text: causeOf(error) };
   const [shown = "cluster"] = address.path;
   const icon = document.querySelector<HTMLLinkElement>("link[rel=icon]")?.href;
   const links = Object.entries(tabs).map(([name, firsts]) =>
@@ -106,13 +126,15 @@ function Header({ address, history: { last: view }, isSilent }: HeaderProps): Co
     h("img", { src: icon, alt: "", width: 28, height: 28 }),
     h("h1", null, "Juno", view && h("small", null, `cluster ${view.name}`)),
     h(SearchBox, { address }),
-    h(
-      "p",
-      { class: `health health-${isSilent ? "bad" : (health?.level ?? "unknown")}`, role: "status" },
-      isSilent ? "The gateway does not answer; trying again" : (health?.text ?? "Connecting…"),
-    ),
+    h("p", { class: `health health-${health?.level ?? "unknown"}`, role: "status" }, health?.text ?? "Connecting…"),
     h("nav", { class: "tabs", "aria-label": "Views" }, links),
   );
+}
+
+/** A status of 500 or more may come from a proxy whose gateway is down. */
+function causeOf(error: unknown): string {
+  const isRefusal = error instanceof GatewayError && error.status < 500;
+  return isRefusal ? `The gateway refuses this page: ${error.message}` : "The gateway does not answer; trying again";
 }
 
 type Props = ViewProps & {
@@ -134,7 +156,7 @@ function View({ api, address, history, gateway, token }: Props): ComponentChild 
       return h(EntryView, props);
     case "contracts":
     case "tables":
-      return h(Contracts, { ...props, mayCall: gateway.calls });
+      return h(Contracts, { ...props, signer: gateway.calls ? gateway.client : undefined });
     case "deals":
       return h(Deals, { address, token });
     case "members":

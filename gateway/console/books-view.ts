@@ -108,14 +108,18 @@ function BalanceTable({ address, index, book, balances }: Balances & Pick<ViewPr
       `${closed}. Debits are positive. `,
       link(hrefOf(address.path, { keeper, view: "journal", from, to: at }), "Journal"),
     ),
-    table(
-      "Balances",
-      [
-        ["Account", "name"],
-        ...(from === undefined ? [] : ["Opening", "Debits", "Credits"]).map((title) => [title, "number"] as const),
-        [`${from === undefined ? "Balance" : "Closing"} in ${book.code}`, "number"],
-      ],
-      rows,
+    h(
+      "div",
+      { class: from === undefined ? "" : "period" },
+      table(
+        "Balances",
+        [
+          ["Account", "name"],
+          ...(from === undefined ? [] : ["Opening", "Debits", "Credits"]).map((title) => [title, "number"] as const),
+          [`${from === undefined ? "Balance" : "Closing"} in ${book.code}`, "number"],
+        ],
+        rows,
+      ),
     ),
     pager({ Previous: page > 1 && to(page - 1), Next: page * pageSize < balances.length && to(page + 1) }, [
       `${plural(balances.length, depth === undefined ? "account" : "sum")}, as of entry `,

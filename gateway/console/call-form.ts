@@ -80,28 +80,42 @@ function valuesOf(parts: readonly Part[], form: FormData): Record<string, unknow
   return Object.fromEntries(parts.map((part) => [part.name, valueOfPart(part)]));
 }
 
+function gasOf(form: FormData): number {
+  const text = String(form.get("gas")).trim();
+  if (!/^\d{1,15}$/.test(text)) throw new Error("Not sent: most gas: expected a whole number");
+  return Number(text);
+}
+
 type Props = {
   readonly api: Api;
   readonly module: ModuleInterface;
   readonly command: CommandInterface;
   readonly signature: string;
+  /** The name of the gateway's client. */
+  readonly signer: string;
 };
 
-export function CallForm({ api, module, command, signature }: Props): ComponentChild {
+export function CallForm({ api, module, command, signature, signer }: Props): ComponentChild {
   const [isOpen, setOpen] = useState(false);
   const { answer, ask } = useAnswer();
   const parts = isOpen ? partsOf(command.params, module.shapes) : [];
+  // A second click or Enter must not pay again, however soon the first has its result.
+  const [isEdited, setEdited] = useState(false);
+  const isDone = answer?.kind === "result" && answer.result.ok && !isEdited;
+  const send = (element: HTMLFormElement | null): void => {
+    if (element === null || answer?.kind === "waiting") return;
+    const form = new FormData(element);
+    setEdited(false);
+    ask(async () =>
+      api.commands.send({ module: module.path, command: command.name, args: valuesOf(parts, form), gas: gasOf(form) }),
+    );
+  };
   const submit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
     event.preventDefault();
-    const form = new FormData(event.currentTarget);
-    ask(async () =>
-      api.send({
-        module: module.path,
-        command: command.name,
-        args: valuesOf(parts, form),
-        gas: Number(form.get("gas")),
-      }),
-    );
+    if (!isDone) send(event.currentTarget);
+  };
+  const repeat = ({ currentTarget, detail }: MouseEvent & { readonly currentTarget: HTMLButtonElement }): void => {
+    if (detail < 2) send(currentTarget.form);
   };
   const gas = h("input", { name: "gas", defaultValue: "100000", inputMode: "numeric" });
   return h(
@@ -111,10 +125,18 @@ export function CallForm({ api, module, command, signature }: Props): ComponentC
     isOpen &&
       h(
         "form",
-        { onSubmit: submit, "aria-label": command.name },
+        { onSubmit: submit, onInput: () => setEdited(true), "aria-label": command.name },
         parts.map((part) => controlOf(part, module.shapes)),
         h("label", null, h("span", null, "most gas"), gas),
-        h("button", { class: "primary", disabled: answer?.kind === "waiting" }, "Call"),
+        h("button", { class: "primary", disabled: answer?.kind === "waiting" || isDone }, "Call"),
+        isDone && h("button", { type: "button", onClick: repeat }, "Repeat it"),
+        h(
+          "p",
+          { class: "hint" },
+          `Only ${signer} signs here. To sign as another client, use `,
+          h("code", null, "juno contract call"),
+          ".",
+        ),
         module.path === booksModule &&
           h("output", { class: "hint" }, "Amounts are whole numbers of the smallest unit here, such as cents."),
         h(Answered, { api, answer, typing: { shape: command.result, shapes: module.shapes } }),

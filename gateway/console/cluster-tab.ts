@@ -15,6 +15,7 @@ import { type History, headlineRate } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
 import { NodeCards } from "./node-cards.ts";
 import { Overview } from "./overview.ts";
+import { Pipeline } from "./pipeline.ts";
 import { usePolling } from "./polling.ts";
 
 const newestMax = 12;
@@ -57,14 +58,15 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
       floods && h(Flood, { api, accounts: demo.accounts, onDone: refresh }),
     ),
     h(NodeCards, { view, reports, downAt: history.downAt, now: history.time }),
-    h(LagNotice, { behind: gateway.behind }),
+    h(Pipeline, { view }),
+    h(LagNotice, { gateway }),
     h(
       "div",
       { class: hasAccounts ? "demo" : "" },
       h(
         "section",
         { class: "panel view", "aria-label": "Ledger" },
-        isDemoOn && gateway.demo && h(CommandLine, { api, onSent: refresh }),
+        isDemoOn && gateway.demo && h(CommandLine, { api, accounts: demo.accounts, onSent: refresh }),
         h("h2", null, "Newest entries"),
         h(EntryList, { page: newest.value, error: newest.error }),
       ),

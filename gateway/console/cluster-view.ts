@@ -1,19 +1,20 @@
 /** The nodes' data on the page, computed from the gateway's `/v1/cluster`. */
+import { type Loaded, mailboxShares } from "../../cluster/status/bottleneck.ts";
 import { canVote, isCatchingUp, type Position } from "../../cluster/status/position.ts";
 
 /** The part of a node's status that the page reads. */
-export type NodeStatus = Position & {
-  readonly pid: number;
-  readonly role: "follower" | "candidate" | "leader";
-  readonly term: number;
-  readonly uptimeMs: number;
-  readonly mailboxes: Readonly<Record<string, { readonly depth: number; readonly max: number }>>;
-  readonly starting?: { readonly applied: number; readonly total: number };
-  readonly left?: Left;
-  readonly accused?: readonly number[];
-  readonly counters: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  readonly durations?: Readonly<Record<string, Durations>>;
-};
+export type NodeStatus = Position &
+  Loaded & {
+    readonly pid: number;
+    readonly role: "follower" | "candidate" | "leader";
+    readonly term: number;
+    readonly uptimeMs: number;
+    readonly starting?: { readonly applied: number; readonly total: number };
+    readonly left?: Left;
+    readonly accused?: readonly number[];
+    readonly counters: Readonly<Record<string, Readonly<Record<string, number>>>>;
+    readonly durations?: Readonly<Record<string, Durations>>;
+  };
 
 /** Why a node has left the others: its state at an index, in a file, is not the one agreed on. */
 type Left = {
@@ -33,6 +34,9 @@ export type OwnGateway = {
   readonly floods: boolean;
   /** The committed entries that its copy lacks; 0 while it keeps up. */
   readonly behind?: number;
+  /** Why it does not know how far the log goes. */
+  readonly doubt?: string | null;
+  readonly readOnly?: string | null;
   readonly commitIndex: number;
 };
 
@@ -76,6 +80,8 @@ export type NodeView = {
   readonly peers: readonly { readonly id: number; readonly connected: boolean }[];
   /** How full each queue is, from 0 to 1. */
   readonly queues: readonly { readonly name: string; readonly share: number }[];
+  /** Undefined unless its actors run. */
+  readonly work: Loaded | undefined;
   /** Changes when the node's process is another one. */
   readonly pid: number | undefined;
   readonly uptimeMs: number;
@@ -94,6 +100,8 @@ export type ClusterView = {
   readonly brokenLinks: number;
   /** A quorum is connected, but commands have waited for long, and nothing commits. */
   readonly isStalled: boolean;
+  /** Why the cluster refuses commands, if it does. */
+  readonly readOnly: string | undefined;
   readonly quorum: number;
   /** Lasting faults, in the words of `juno status`. */
   readonly warnings: readonly string[];
@@ -155,6 +163,7 @@ export function viewOf(answer: ClusterAnswer, last: ClusterView | undefined): Cl
     up,
     quorum,
     brokenLinks: brokenLinks.length,
+    readOnly: gateway?.readOnly ?? undefined,
     isStalled: answer.stalled === true,
     faultsLeft: dependsOnCount ? Math.max(faultsLeft, up - quorum) : faultsLeft,
     // Followers still name a leader that has restarted, until their timeouts end.
@@ -174,6 +183,7 @@ const unknown: Omit<NodeView, "id" | "name" | "role"> = {
   replayed: 0,
   peers: [],
   queues: [],
+  work: undefined,
   pid: undefined,
   uptimeMs: 0,
   hasEvidence: false,
@@ -193,7 +203,7 @@ function nodeView(
       return { ...unknown, ...before, id, name, role: "busy", missedPolls: (before?.missedPolls ?? 0) + 1 };
     return { ...unknown, id, name, role: up ? "up" : "down" };
   }
-  const { role, starting, left, commitIndex, peers, mailboxes, pid, uptimeMs, accused, counters } = status;
+  const { role, starting, left, commitIndex, peers, pid, uptimeMs, accused, counters } = status;
   return {
     id,
     name,
@@ -204,10 +214,8 @@ function nodeView(
     commitIndex,
     behind: highest - commitIndex,
     peers: peers.map(({ id: peer, connected }) => ({ id: peer, connected })),
-    queues: Object.entries(mailboxes).map(([queue, { depth, max }]) => ({
-      name: queue,
-      share: max === 0 ? 0 : Math.min(1, depth / max),
-    })),
+    queues: Object.entries(mailboxShares(status)).map(([queue, share]) => ({ name: queue, share })),
+    work: starting === undefined && left === undefined ? status : undefined,
     pid,
     uptimeMs,
     hasEvidence:

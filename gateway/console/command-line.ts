@@ -1,10 +1,11 @@
 /** A line for commands, with examples to click, and the result of the last one. */
 import { type ComponentChild, h } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Result } from "../../sdk/index.ts";
-import { failureOf, type Notice, waiting } from "./answer.ts";
+import type { Account } from "../../sdk/index.ts";
+import { earlierNote, failureOf, type Notice, waiting } from "./answer.ts";
 import type { Api } from "./api.ts";
-import { count, latency, readable } from "./format.ts";
+import { count, latency, readable, refusalOf } from "./format.ts";
+import type { Sent } from "./open-commands.ts";
 
 const examples = [
   "CreateAccount Acct1",
@@ -13,11 +14,11 @@ const examples = [
   "transfer(Acct1->Acct2, 1%1)",
 ] as const;
 
-type Said = Notice | { readonly kind: "good"; readonly result: Result; readonly ms: number };
+type Said = Notice | { readonly kind: "good"; readonly result: Sent; readonly ms: number };
 
-type Props = { readonly api: Api; readonly onSent: () => void };
+type Props = { readonly api: Api; readonly accounts: readonly Account[]; readonly onSent: () => void };
 
-export function CommandLine({ api, onSent }: Props): ComponentChild {
+export function CommandLine({ api, accounts, onSent }: Props): ComponentChild {
   const input = useRef<HTMLInputElement>(null);
   const [line, setLine] = useState("");
   const [said, setSaid] = useState<Said>();
@@ -29,9 +30,12 @@ export function CommandLine({ api, onSent }: Props): ComponentChild {
     setSaid(waiting);
     const startedAt = performance.now();
     try {
-      const result = await api.send(command);
-      setSaid({ kind: "good", result, ms: performance.now() - startedAt });
-      setLine("");
+      const result = await api.commands.send(command);
+      const existing = accounts.map(({ name }) => name);
+      const refusal = `${result.isEarlier ? earlierNote : ""}Refused: ${refusalOf(result.text, existing)}`;
+      setSaid(result.ok ? { kind: "good", result, ms: performance.now() - startedAt } : { kind: "bad", text: refusal });
+      // Text that was typed meanwhile stays.
+      if (result.ok) setLine((now) => (now.trim() === command ? "" : now));
     } catch (error) {
       setSaid(failureOf(error));
     }
@@ -97,8 +101,16 @@ function exampleButtons(choose: (example: string) => void): ComponentChild {
 
 function textOf(said: Said): ComponentChild {
   if (said.kind !== "good") return said.text;
-  const { index, text, nodes } = said.result;
+  const { index, text, nodes, isEarlier } = said.result;
   const [first = ""] = text.split("\n");
-  const agreed = `nodes ${nodes.toSorted((a, b) => a - b).join(" and ")} agree`;
-  return [h("strong", null, readable(first)), ` at index ${count(index)} after ${latency(said.ms)}, ${agreed}`];
+  // The list of all accounts begins with an empty line.
+  const isList = first === "";
+  const ids = nodes.toSorted((a, b) => a - b).join(" and ");
+  const agreed = nodes.length === 1 ? `node ${ids} agrees` : `nodes ${ids} agree`;
+  return [
+    isEarlier && earlierNote,
+    h("strong", null, isList ? "Done" : readable(first)),
+    ` at index ${count(index)} after ${latency(said.ms)}, ${agreed}`,
+    isList && h("pre", { tabIndex: 0, "aria-label": "Result" }, readable(text.trim())),
+  ];
 }

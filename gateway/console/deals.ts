@@ -1,6 +1,6 @@
 /** Lists the private deals of this gateway's party, with their steps. Calls and names of documents are partners' texts, and stay text. */
 import { type ComponentChild, h } from "preact";
-import { useCallback, useContext, useMemo, useState } from "preact/hooks";
+import { useCallback, useContext, useEffect, useMemo, useState } from "preact/hooks";
 import { memberOf } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { type Gateway, openGateway } from "../../sdk/http.ts";
@@ -14,6 +14,12 @@ import { briefly, callText, Members } from "./values.ts";
 const tokenKey = "juno-deal-token";
 const pollMs = 2_000;
 const pageSize = 25;
+
+/** By the gateway's code. */
+const tokenRefusals: Readonly<Record<string, string>> = {
+  "no-token": "The gateway does not know that token: it is wrong, or was revoked.",
+  "no-scope": "That token does not have this scope.",
+};
 
 export function Deals({
   address,
@@ -33,13 +39,22 @@ export function Deals({
     sessionStorage.setItem(tokenKey, given);
     setOwnToken(given);
   };
-  const needsToken = error instanceof GatewayError && ["no-token", "no-scope"].includes(error.code);
+  const refusalNow = error instanceof GatewayError ? tokenRefusals[error.code] : undefined;
+  const needsToken = refusalNow !== undefined;
+  const [refusal, setRefusal] = useState<string>();
+  // A token of this view that no longer works must not hide the deals from the console's main token.
+  useEffect(() => {
+    if (ownToken === undefined || refusalNow === undefined) return;
+    sessionStorage.removeItem(tokenKey);
+    setOwnToken(undefined);
+    setRefusal(refusalNow);
+  }, [ownToken, refusalNow]);
   return h(
     "section",
     { class: "panel contract", "aria-label": "Deals" },
     h("h2", null, "Private deals"),
     needsToken
-      ? h(DealToken, { wasWrong: ownToken !== undefined, onToken })
+      ? h(DealToken, { refusal, onToken })
       : [
           h(Trouble, { error }),
           deals?.length === 0 &&
@@ -76,10 +91,10 @@ function Trouble({ error }: { readonly error: unknown }): ComponentChild {
 }
 
 function DealToken({
-  wasWrong,
+  refusal,
   onToken,
 }: {
-  readonly wasWrong: boolean;
+  readonly refusal: string | undefined;
   readonly onToken: (token: string) => void;
 }): ComponentChild {
   const [token, setToken] = useState("");
@@ -99,7 +114,7 @@ function DealToken({
       h("code", null, "juno gateway token"),
       ".",
     ),
-    wasWrong && h("p", { class: "said said-bad", role: "alert" }, "That token does not have this scope."),
+    refusal && h("p", { class: "said said-bad", role: "alert" }, refusal),
     h("label", null, "Token for deals ", h("input", { type: "password", value: token, onInput })),
     " ",
     h("button", { class: "primary", disabled: token.trim() === "" }, "Show the deals"),

@@ -4,6 +4,7 @@ import { type ComponentChild, h } from "preact";
 import { useCallback, useContext } from "preact/hooks";
 import { booksModule } from "../../sdk/books.ts";
 import { senderOf } from "../../sdk/check-proof.ts";
+import type { EntryFilter } from "../../sdk/events.ts";
 import type { Change, Entry } from "../../sdk/index.ts";
 import { hrefOf, hrefWith, type Query, readIndex } from "./address.ts";
 import type { Api, Member } from "./api.ts";
@@ -16,7 +17,12 @@ import { briefly, callText, Difference, Members, Value } from "./values.ts";
 const pageSize = 30;
 const changesMax = 3;
 
-type Page = { readonly entries: readonly Entry[]; readonly types: Types };
+/** The `before` of the earlier page and the `from` of the later one, if those have entries. */
+type Neighbours = { readonly earlier?: number; readonly later?: number };
+
+type Page = Neighbours & { readonly entries: readonly Entry[]; readonly types: Types };
+
+type Wanted = { readonly withNeighbours?: boolean };
 
 const filters = [
   { name: "by", label: "Sent by", hint: "a client's name" },
@@ -28,35 +34,36 @@ const demoFilter = { name: "account", label: "Account of the demo" } as const;
 
 export function Log({ api, address }: ViewProps): ComponentChild {
   const { query } = address;
-  const { value: page, error } = useEntries(api, query, pageSize);
+  const { value: page, error } = useEntries(api, query, pageSize, { withNeighbours: true });
   const from = readIndex(query.from);
-  const isFiltered = query.account !== undefined || filters.some(({ name }) => query[name] !== undefined);
-  const indexes = page?.entries.map(({ index }) => index) ?? [];
-  const first = from ?? indexes.at(-1) ?? 1;
-  const at = (index: number | undefined): string => hrefWith(address, { from: index?.toString() });
+  const before = readIndex(query.before);
+  const isLive = from === undefined && before === undefined;
+  const newest = page?.entries.at(0)?.index;
+  const at = (place: { readonly from?: number; readonly before?: number }): string =>
+    hrefWith(address, { from: place.from?.toString(), before: place.before?.toString() });
+  const place = from === undefined ? `before entry ${count(before ?? 0)}` : `from entry ${count(from)}`;
   const onChange = (): void => {
     location.hash = hrefWith(address, { reports: query.reports === "1" ? undefined : "1" });
   };
   const reports = h("input", { type: "checkbox", checked: query.reports === "1", onChange });
   return panel(
-    ["Log ", from === undefined ? h("span", { class: "live" }, "live") : h("small", null, `from entry ${count(from)}`)],
+    ["Log ", isLive ? h("span", { class: "live" }, "live") : h("small", null, place)],
     h("label", { class: "switch" }, reports, "Show the validators' clocks and states"),
-    filterForm(address, query.account === undefined ? filters : [...filters, demoFilter], ["from"]),
+    filterForm(address, query.account === undefined ? filters : [...filters, demoFilter], ["from", "before"]),
     pager({
-      Oldest: from !== 1 && at(1),
-      // The gateway cannot apply a filter backwards from an index.
-      Earlier: !isFiltered && first > 1 && at(Math.max(1, first - pageSize)),
-      Later: from !== undefined && indexes.length === pageSize && at(Math.max(...indexes) + 1),
-      Newest: from !== undefined && at(undefined),
-      Pause: from === undefined && indexes.length > 0 && at(first),
+      Oldest: from !== 1 && at({ from: 1 }),
+      Earlier: page?.earlier !== undefined && at({ before: page.earlier }),
+      Later: page?.later !== undefined && at({ from: page.later }),
+      Newest: !isLive && at({}),
+      Pause: isLive && newest !== undefined && at({ before: newest + 1 }),
     }),
     h(EntryList, { page, error }),
   );
 }
 
-/** The newest entries first, unless the query has `from`. */
-export function useEntries(api: Api, query: Query, limit: number): Polled<Page> {
-  const { by, module, account, since, until, reports, from } = query;
+/** One page, with its newest entry first. It begins at the query's `from`, or ends at `before` or at the end of the log. */
+export function useEntries(api: Api, query: Query, limit: number, { withNeighbours }: Wanted = {}): Polled<Page> {
+  const { by, module, account, since, until, reports, from, before } = query;
   const client = useContext(Members).find(({ role, name }) => role === "client" && name === by?.replace(/^@/, ""))?.id;
   const ask = useCallback(async () => {
     if (by !== undefined && client === undefined) throw new Error(`No client is called ${JSON.stringify(by)}.`);
@@ -67,17 +74,32 @@ export function useEntries(api: Api, query: Query, limit: number): Polled<Page> 
       ...(since !== undefined && { since }),
       ...(until !== undefined && { until }),
     };
+    const options = { ...filter, text: true, typed: true, reports: reports === "1" };
     const start = readIndex(from);
-    const found = await api.entriesFrom(start ?? -limit, limit, {
-      ...filter,
-      text: true,
-      typed: true,
-      reports: reports === "1",
-    });
-    return { entries: start === undefined ? found.toReversed() : found, types: await api.types(modulesOf(found)) };
-  }, [api, by, client, module, account, since, until, reports, from, limit]);
+    const end = readIndex(before);
+    const found = await (start === undefined
+      ? api.entriesBefore(end ?? Number.MAX_SAFE_INTEGER, limit, options)
+      : api.entriesFrom(start, limit, options));
+    const neighbours = withNeighbours === true && (await neighboursOf(api, found, { start, end }, options));
+    return { entries: found.toReversed(), types: await api.types(modulesOf(found)), ...neighbours };
+  }, [api, by, client, module, account, since, until, reports, from, before, limit, withNeighbours]);
   // A filter may make the gateway read its whole log.
   return usePolling(ask, (by ?? module ?? account ?? since ?? until) === undefined ? 1_000 : 15_000);
+}
+
+/** Asks for one entry on each side. A page's length proves nothing, since the gateway also limits its bytes. */
+async function neighboursOf(
+  api: Api,
+  found: readonly Entry[],
+  { start, end }: { readonly start: number | undefined; readonly end: number | undefined },
+  filter: EntryFilter,
+): Promise<Neighbours> {
+  const earlier = start ?? found.at(0)?.index;
+  const newest = found.at(-1)?.index;
+  const later = start === undefined ? end : newest && newest + 1;
+  const hasEarlier = earlier !== undefined && earlier > 1 && (await api.entriesBefore(earlier, 1, filter)).length > 0;
+  const hasLater = later !== undefined && (await api.entriesFrom(later, 1, filter)).length > 0;
+  return { ...(hasEarlier && { earlier }), ...(hasLater && { later }) };
 }
 
 export function EntryList({

@@ -2,6 +2,7 @@
 import { type ComponentChild, h } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Account } from "../../sdk/index.ts";
+import { waiting } from "./answer.ts";
 import type { Api } from "./api.ts";
 import { count, latency, messageOf, plural } from "./format.ts";
 
@@ -105,7 +106,11 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
   );
 }
 
-function button(text: string, disabled: boolean, onClick: () => void): ComponentChild {
+function button(text: string, disabled: boolean, onPress: () => void): ComponentChild {
+  // After the first click of a double click, another button is under the pointer.
+  const onClick = ({ detail }: MouseEvent): void => {
+    if (detail < 2) onPress();
+  };
   return h("button", { key: text, type: "button", class: "primary", disabled, onClick }, text);
 }
 
@@ -124,6 +129,8 @@ function areFunded(accounts: readonly Account[]): boolean {
 
 function shown(state: State): ComponentChild {
   switch (state.kind) {
+    case "preparing":
+      return h("p", { class: "said" }, waiting.text);
     case "failed":
       return h("p", { class: "said said-bad" }, state.text);
     case "running": {

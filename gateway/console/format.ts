@@ -76,10 +76,18 @@ export function latency(ms: number): string {
   return `${ms < 10 ? ms.toFixed(1) : ms.toFixed(0)} ms`;
 }
 
-/** Why the ledger refused a command: results keep the form of the original Juno, with the reason inside. */
-export function refusalOf(text: string): string {
+/**
+ * Why the ledger refused a command: results keep the form of the original Juno, with the reason inside. A refused
+ * transfer names both accounts, so `existing` tells which one is missing.
+ */
+export function refusalOf(text: string, existing: readonly string[] = []): string {
   const [first = ""] = text.split("\n");
-  return readable(/^Execution issue .*"(.+)"\)+$/.exec(first)?.[1] ?? first);
+  const reason = /^Execution issue [^"]*"(.+)"\)+$/.exec(first)?.[1]?.replaceAll(/\\(["\\])/g, "$1");
+  const accounts = /^invalid account\(s\)\("((?:\\.|[^"\\])*)","(.*)"\)$/.exec(reason ?? "")?.slice(1);
+  if (accounts === undefined) return readable(reason ?? first);
+  const names = [...new Set(accounts.map(readable))];
+  const missing = names.filter((name) => !existing.includes(name));
+  return `the account ${(missing.length === 0 ? names : missing).join(" or ")} does not exist`;
 }
 
 /** The demo's results write `é` as Haskell does, `\233`. Letters that cannot be seen stay escaped. */

@@ -30,14 +30,15 @@ function memberTable(members: readonly Member[]): ComponentChild {
 }
 
 function OneMember({ api, member }: { readonly api: Api; readonly member: Member }): ComponentChild {
-  const { name, role, id, principal, former } = member;
+  const { name, role, id, principal, key = principal, former } = member;
   return panel(
     name,
     role === "client" && h("a", { class: "button", href: hrefOf(["log"], { by: name }) }, "All its commands"),
     facts([
       ["Role", `${role} ${id}`],
-      ["Key", h("code", null, principal)],
-      ...former.map((key) => ["Former key", h("code", null, key)] as const),
+      ...(key === principal ? [] : [["Principal", h("code", null, principal)] as const]),
+      ["Key", h("code", null, key)],
+      ...former.map((old) => ["Former key", h("code", null, old)] as const),
     ]),
     role === "client" && [h("h3", null, "Newest commands"), h(Newest, { api, by: name })],
   );

@@ -10,6 +10,13 @@ type Health = { readonly level: "good" | "warning" | "bad"; readonly text: strin
 const missedPollsMax = 5;
 
 export function healthOf(view: ClusterView): Health {
+  const health = healthOfNodes(view);
+  if (view.readOnly === undefined || health.level === "bad") return health;
+  const more = health.level === "good" ? "" : `. ${health.text}`;
+  return { level: "warning", text: `Read-only: ${view.readOnly}${more}` };
+}
+
+function healthOfNodes(view: ClusterView): Health {
   const { nodes, up, faultsLeft, leader, hasStatus, cutOff, warnings, connected, lacksValidators } = view;
   if (lacksValidators && !hasStatus) {
     const text =

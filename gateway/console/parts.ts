@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { type Address, hrefOf, hrefWith, type Query } from "./address.ts";
 import type { Api } from "./api.ts";
 import { count, messageOf } from "./format.ts";
+import { readAgain } from "./polling.ts";
 
 export type ViewProps = { readonly api: Api; readonly address: Address };
 
@@ -87,6 +88,8 @@ export function filterForm(address: Address, controls: readonly Control[], dropp
     const given = [...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value).trim()]);
     const changes: Query = Object.fromEntries([...dropped.map((name) => [name, undefined]), ...given]);
     location.hash = hrefWith(address, changes);
+    // The choices may be the same as before.
+    readAgain();
   };
   const inputs = controls.map(({ name, label, type = "text", hint }) => {
     const defaultValue = address.query[name] ?? "";

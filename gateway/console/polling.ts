@@ -15,6 +15,13 @@ export type Polled<T> = {
 const finalStatuses = [400, 401, 404, 410];
 const retryMs = 2_000;
 
+const rereads = new EventTarget();
+
+/** Makes every part of the page ask the gateway again. */
+export function readAgain(): void {
+  rereads.dispatchEvent(new Event("read"));
+}
+
 /** Asks again after `everyMs`, until an answer `isFinal`. */
 export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: (value: T) => boolean): Polled<T> {
   const [state, setState] = useState<{ readonly ask?: unknown; readonly value?: T; readonly error?: unknown }>({});
@@ -37,7 +44,9 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
     };
     run.current = next;
     void next();
+    rereads.addEventListener("read", next);
     return () => {
+      rereads.removeEventListener("read", next);
       round = Number.NaN;
       clearTimeout(timer);
     };
@@ -46,7 +55,8 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
   return { value, error, refresh: useCallback(() => run.current(), []) };
 }
 
-/** Asks until it has an answer, and again when one of `inputs` changes. */
+/** Asks until it has an answer, and again when one of `inputs` changes. If a later read fails, the old answer goes. */
 export function useLoaded<T>(ask: () => Promise<T>, inputs: readonly unknown[]): Polled<T> {
-  return usePolling(useCallback(ask, inputs), retryMs, () => true);
+  const polled = usePolling(useCallback(ask, inputs), retryMs, () => true);
+  return polled.error === undefined ? polled : { ...polled, value: undefined };
 }

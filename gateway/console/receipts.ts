@@ -62,7 +62,7 @@ export function Receipts({ api }: { readonly api: Api }): ComponentChild {
 function Facts({ verified, types }: Valid): ComponentChild {
   const members = useContext(Members);
   const { ok, index, trust, query, call, command, text, signedBy = [], events = [], rows = [], time } = verified;
-  const refusal = verified.isResultProved === false ? ", but without the result" : ", and it shows a refusal";
+  const refusal = ", and it shows a refusal";
   const typed = call && typedCall(types, call);
   const sent = typed === undefined ? command : callText(typed.name, typed.value, members, typed.typing);
   const posting = ok ? postingIn(members, verified) : undefined;

@@ -5,7 +5,7 @@ import type { Book } from "../../sdk/types.ts";
 import { type Address, hrefOf, hrefOfBook } from "./address.ts";
 import { amount, count, grouped, plural } from "./format.ts";
 import { failure, isolated, link, missing, panel, table, type ViewProps } from "./parts.ts";
-import { useLoaded } from "./polling.ts";
+import { readAgain, useLoaded } from "./polling.ts";
 import { type Hit, search } from "./search.ts";
 import { Members } from "./values.ts";
 
@@ -15,7 +15,9 @@ export function SearchBox({ address }: { readonly address: Address }): Component
   const onSubmit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
     event.preventDefault();
     const q = String(new FormData(event.currentTarget).get("q")).trim();
-    if (q !== "") location.hash = hrefOf(["search"], { q });
+    if (q === "") return;
+    location.hash = hrefOf(["search"], { q });
+    readAgain();
   };
   const defaultValue = address.query.q ?? "";
   const placeholder = "Index, reference, memo, account, member, hash";
@@ -62,7 +64,9 @@ export function SearchView({ api, address }: ViewProps): ComponentChild {
       ? h(
           "p",
           { class: "empty" },
-          "Nothing found. A hash has to be that of a key or a contract, with at least 8 digits.",
+          value.problems.length > 0
+            ? "The search is incomplete."
+            : "Nothing found. A hash has to be that of a key or a contract, with at least 8 digits.",
         )
       : table("Found", ["Kind", ["Name", "name"]], cells),
     more > 0 && h("p", { class: "hint" }, `And ${count(more)} more. Type more of the name.`),

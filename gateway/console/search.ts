@@ -104,8 +104,8 @@ async function demoHits({ ledger }: Api, text: string): Promise<Hit[]> {
 }
 
 function nameHits(members: readonly Member[], books: readonly Book[], text: string): Hit[] {
-  const isMeant = ({ name, principal, former }: Member): boolean =>
-    contains(name, text.replace(/^@/, "")) || [principal, ...former].some((key) => beginsHash(key, text));
+  const isMeant = ({ name, principal, key = principal, former }: Member): boolean =>
+    contains(name, text.replace(/^@/, "")) || [key, ...former].some((one) => beginsHash(one, text));
   return [
     ...members.filter(isMeant).map((member): Hit => ({ kind: "member", member })),
     ...books.filter(({ name }) => contains(name, text)).map((book): Hit => ({ kind: "book", book })),

@@ -2,7 +2,7 @@
 import { type ComponentChild, h } from "preact";
 import { useCallback } from "preact/hooks";
 import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
-import type { ModuleInterface, TableInterface } from "../../hopper/json/interface.ts";
+import type { ModuleInterface, NamedShapes, TableInterface } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
 import type { RowOptions, RowPage } from "../../sdk/rows.ts";
 import { type Address, hrefWith, readIndex } from "./address.ts";
@@ -10,7 +10,7 @@ import type { Api } from "./api.ts";
 import { second } from "./format.ts";
 import { entryLink, isolated, missing, pager, type ViewProps } from "./parts.ts";
 import { usePolling } from "./polling.ts";
-import { parseInput } from "./read-input.ts";
+import { parseInput, parseShown } from "./read-input.ts";
 import { type Types, typedRow, typingIn } from "./typing.ts";
 import { Difference, isNumeric, Value } from "./values.ts";
 
@@ -39,7 +39,12 @@ export function TableView({ api, address, module, table, hasHistory }: Props): C
     return { page, types: await api.types([module.path]) };
   }, [api, name, after, where, key]);
   const { value, error } = usePolling(ask, where === undefined ? pollMs : 5 * pollMs);
-  const filter = h(Filter, { address, columns, hint: module.path === booksModule ? "amounts: smallest unit" : "" });
+  const filter = h(Filter, {
+    address,
+    columns,
+    shapes: module.shapes,
+    hint: module.path === booksModule ? "amounts: smallest unit" : "",
+  });
   if (value === undefined) return [filter, missing(error)];
   const { page, types } = value;
   const titles = columns.map((column) => h("th", { scope: "col", class: classOf(column) }, column.name));
@@ -85,7 +90,13 @@ export function TableView({ api, address, module, table, hasHistory }: Props): C
 }
 
 async function fullPage(api: Api, table: string, options: RowOptions): Promise<RowPage> {
-  let page = await api.page(table, { ...options, limit: pageSize });
+  // A cursor begins with the index of its listing. An address outlasts that state, and shows the present one.
+  const present = options.after && (await api.page(table, { limit: 1 })).index;
+  let page = await api.page(table, {
+    ...options,
+    after: options.after?.replace(/^\d+/, `${present}`),
+    limit: pageSize,
+  });
   for (let i = 1; i < requestsMax && page.next !== null && page.rows.length < pageSize; i++) {
     const more = await api.page(table, { ...options, after: page.next, limit: pageSize - page.rows.length });
     page = { ...more, rows: [...page.rows, ...more.rows] };
@@ -99,10 +110,15 @@ function conditionsOf(where: string | undefined): Readonly<Record<string, unknow
   throw new Error('where has to be a JSON object, such as {"owner":"@client0"}');
 }
 
-type FilterProps = { readonly address: Address; readonly columns: readonly Column[]; readonly hint: string };
+type FilterProps = {
+  readonly address: Address;
+  readonly columns: readonly Column[];
+  readonly shapes: NamedShapes;
+  readonly hint: string;
+};
 
 /** Each submission adds one condition to the address. */
-function Filter({ address, columns, hint }: FilterProps): ComponentChild {
+function Filter({ address, columns, shapes, hint }: FilterProps): ComponentChild {
   const { where, key } = address.query;
   const first = { after: undefined, row: undefined, from: undefined };
   const onSubmit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
@@ -110,7 +126,8 @@ function Filter({ address, columns, hint }: FilterProps): ComponentChild {
     const form = new FormData(event.currentTarget);
     const [name, written] = [String(form.get("column")), String(form.get("value"))];
     // The view reports malformed conditions when it reads them from the address.
-    const added = orElse(() => parseInput(written, columns.find((one) => one.name === name)?.shape, name), written);
+    const shape = columns.find((one) => one.name === name)?.shape;
+    const added = orElse(() => parseShown(written, shape, shapes, name), written);
     const all = { ...orElse(() => conditionsOf(where), {}), [name]: added };
     location.hash = hrefWith(address, { ...first, where: JSON.stringify(all) });
   };

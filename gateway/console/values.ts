@@ -14,7 +14,7 @@ export const Members: Context<readonly Member[]> = createContext<readonly Member
 /** Of a member or an organisation; undefined for any other value, such as an end user's key. */
 export function nameOfKey(members: readonly Member[], principal: JsonValue): string | undefined {
   const naming = nameOfPrincipal(members, principal);
-  return naming && `${naming.name}${naming.isFormer ? " (former key)" : ""}`;
+  return naming && `${naming.name}${naming.other ? ` (${naming.other})` : ""}`;
 }
 
 /** One line, with records' fields in their order and without labels. */

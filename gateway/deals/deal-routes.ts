@@ -113,7 +113,7 @@ const callSchema = z.object({
 const afterSchema = z
   .union([z.int().min(0), schemas.hashSchema])
   .describe(
-    "The number or head of the last step that you have read. Default for a call: the last one when it first arrives.",
+    "The number or head of the last step that you have read. Default for a call: your party's last call, or its opening.",
   );
 
 function effectIfUnread(headers: IncomingHttpHeaders): Effect {
@@ -214,10 +214,7 @@ async function takeStep(
     fingerprint: `${step.deal} ${hash("sha256", bytes)}`,
   });
   const show = (taken: Taken): Answer => {
-    // A name's other meaning may be the cause of a refusal, and callers do not read the warnings of an error.
-    const note = taken.warning ? `; ${taken.warning}` : "";
-    if (!taken.ok) return problem(taken.code, taken.reason + note + adviceOn[taken.effect], { effect: taken.effect });
-    if (taken.warning) call.warnings.push(taken.warning);
+    if (!taken.ok) return problem(taken.code, taken.reason + adviceOn[taken.effect], { effect: taken.effect });
     onIndexes([taken.value.index]);
     return json(taken.value);
   };

@@ -130,7 +130,10 @@ async function surroundingsOf(me: string, folder: DealFolder, store: Store, mach
       const found = folder.partners().find(({ card }) => card.principal === party);
       return found && { name: found.card.name, bytesMax: Math.floor(found.gib * 2 ** 30) };
     },
-    allows: ({ path, hash }) => store.allowed(hash)?.path === path,
+    allows: ({ path, hash }, rules) => {
+      const copy = store.allowed(hash);
+      return copy?.path === path && (rules === undefined || rules === copy.rules);
+    },
     tryCall: (deal, call) => tryCall(machineAt(machines, store, deal), call),
   };
 }

@@ -162,7 +162,7 @@ export type Following = Partial<Pick<RowQuestion, "atLeast" | "waitMs" | "withEr
 export async function followDeal(host: Host, id: string, options: Following = {}): Promise<Decided<PublicRows>> {
   const { store } = host;
   const { mayFetch = true, ...asked } = options;
-  for (let isStuck = false; ; ) {
+  for (let isStuck = false; ;) {
     const atLeast = Math.max(asked.atLeast ?? 0, store.deal(id)?.index ?? 0);
     const read = await host.ledger.readRows({ ...asked, atLeast, deal: id });
     if (!read.ok) return read;

@@ -1,8 +1,8 @@
 /**
  * The names that a deal's calls, limits and queries may use as `@name`.
  *
- * Rule  a deal keeps the meaning under which it was opened: in version 0.4 a card's name was its party, and since then members come first
- * Rule  unless the opening states the meaning, a caller gets a report of each name that has two
+ * Rule  a deal keeps the meaning under which it was opened: members come first, except in deals stored by version 0.4
+ * Rule  if the meaning is not known, a name that has two is refused
  */
 import { positions } from "../../deals/items.ts";
 import { decodeContract } from "../../deals/private-machine.ts";
@@ -20,7 +20,8 @@ import { contentOf, hasCardNames } from "./store.ts";
 
 type Names = {
   readonly names: readonly NamedMember[];
-  readonly warning?: string;
+  /** Why a name of the input must not be used. */
+  readonly flaw?: string | undefined;
   /** Why a name of the input may stand for a replaced key. It continues "the gateway". */
   readonly doubt?: string | undefined;
 };
@@ -44,12 +45,9 @@ export async function namesForInput(
   const present = membersFirst(members, cards);
   if (decodeContract(contentOf(store, deal, positions.action))?.names === "members") return { names: present, doubt };
   const former = cardsFirst(present, cards);
-  const isFormer = hasCardNames(store, deal);
-  const warning = [...used]
-    .map((name) => twoMeanings(name, present, former, isFormer))
-    .filter((text) => text !== undefined)
-    .join(". ");
-  return { names: isFormer ? former : present, doubt, ...(warning && { warning }) };
+  if (hasCardNames(store, deal)) return { names: former, doubt };
+  const flaw = [...used].map((name) => twoMeanings(name, present, former)).find((text) => text !== undefined);
+  return { names: present, doubt, flaw };
 }
 
 /** As in public calls. A card adds its name only if no member has it. */
@@ -63,7 +61,7 @@ function membersFirst(members: readonly NamedMember[], cards: readonly Party[]):
   return all;
 }
 
-/** As in version 0.4, where the newest card of each party counted. */
+/** For deals stored by version 0.4: a card's name is its party, and the newest card of each party counts. */
 function cardsFirst(members: readonly NamedMember[], cards: readonly Party[]): readonly NamedMember[] {
   const names = new Map(cards.toReversed().map(({ principal, name }) => [principal, name]));
   const parties = [...names].map(([principal, name]) => ({ role: "client", name, principal, former: [] }));
@@ -80,15 +78,13 @@ function twoMeanings(
   name: string,
   present: readonly NamedMember[],
   former: readonly NamedMember[],
-  isFormer: boolean,
 ): string | undefined {
   const member = principalNamed(present, name);
   const party = principalNamed(former, name);
   if (!member.ok || !party.ok || member.value === party.value || typeof party.value !== "string") return undefined;
   const naming = nameOfPrincipal(present, party.value);
-  const ofParty = naming === undefined || naming.isFormer ? principalNotation(party.value) : `@${naming.name}`;
+  const ofParty =
+    naming === undefined || naming.other !== undefined ? principalNotation(party.value) : `@${naming.name}`;
   const ofMember = principalNotation(member.value);
-  return isFormer
-    ? `in this deal of version 0.4, @${name} is the party ${ofParty}; for the @${name} of public calls, write ${ofMember}`
-    : `@${name} is read as in public calls, but version 0.4, which may have opened this deal, read it as the party; write ${ofParty} for the party, or else ${ofMember}`;
+  return `@${name} has two meanings in a deal of this age; write ${ofParty} for the party, or ${ofMember} for the @${name} of public calls`;
 }

@@ -90,7 +90,8 @@ export async function queryDeal(
 ): Promise<Read<QueryResult>> {
   const view = await readCopy(host, id, atLeast);
   if (!view.ok) return view;
-  const { names, warning: ofNames, doubt } = await namesForInput(host, id, expression);
+  const { names, flaw, doubt } = await namesForInput(host, id, expression);
+  if (flaw !== undefined) return refusal("malformed", flaw);
   const named = resolveNames(names, expression);
   if (!named.ok) return refusal("malformed", named.reason);
   const machine = machineOf(host, id);
@@ -98,7 +99,7 @@ export async function queryDeal(
   const { contracts, module } = machine.value;
   const { index } = (view.warning && host.store.deal(id)) || view.value;
   const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
-  const warning = [view.warning ?? (doubt && oldAnswerWarning(doubt)), ofNames].filter(Boolean).join(". ");
+  const warning = view.warning ?? (doubt && oldAnswerWarning(doubt));
   return { ...view, warning, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 
@@ -147,7 +148,7 @@ export async function eraseItem(host: Host, id: string, seal: string, waitMs: nu
 /** Finds the party's deals in the public table, and fetches all that the party lacks. */
 export async function restoreDeals(host: Host): Promise<Decided<DealRestoration>> {
   const deals: DealRestoration["deals"][number][] = [];
-  for (let from: string | undefined = ""; from !== undefined; ) {
+  for (let from: string | undefined = ""; from !== undefined;) {
     const page: Decided<PublicRows> = await host.ledger.readRows({ atLeast: 0, search: { party: host.own.me, from } });
     if (!page.ok) return page;
     for (const id of page.value.found ?? []) {

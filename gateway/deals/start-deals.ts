@@ -1,10 +1,8 @@
 /** Starts the thread of deals, and lends it the gateway's client and replica. */
 
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { extname } from "node:path";
-import { MessageChannel, Worker } from "node:worker_threads";
-import { expose, type Remote, wrap } from "comlink";
+import { expose, type Remote } from "comlink";
 import { queryWithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stuckMs } from "../../cluster/http/limits.ts";
@@ -14,8 +12,7 @@ import { because } from "../../config/files/because.ts";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { rowQuestion } from "../../deals/public-step.ts";
 import { memberOf } from "../../hopper/json/interface.ts";
-import { endpointOf } from "../../pools/endpoint.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { escalateFailure, startCalledThread } from "../../pools/called-thread.ts";
 import { signedChanges } from "../../sdk/check-disclosure.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { namedMembersOf } from "../../sdk/named-members.ts";
@@ -41,33 +38,27 @@ export type RunningDeals = {
 /** Resolves once deals.sqlite is open. After that, an uncaught error of the thread ends the process. */
 export async function startDeals(folder: string, parts: DealParts): Promise<Checked<RunningDeals>> {
   const { clusterId: cluster, publicKey, secretSeed } = parts.identity;
-  const { port1, port2: port } = new MessageChannel();
-  const worker = new Worker(new URL(`./deals-thread${extname(import.meta.filename)}`, import.meta.url), {
-    name: "gateway/deals",
-    workerData: { port, folder, data: parts.data, cluster, publicKey, secretSeed } satisfies DealsBoot,
-    transferList: [port],
-    resourceLimits: threadMemory,
-  });
-  const endpoint = endpointOf(port1);
+  const file = new URL(`./deals-thread${extname(import.meta.filename)}`, import.meta.url);
+  const boot: Omit<DealsBoot, "port"> = { folder, data: parts.data, cluster, publicKey, secretSeed };
+  const thread = startCalledThread<DealsService>(file, "gateway/deals", boot);
   const last: Report & { at: number } = { health: [], expiries: {}, at: performance.now() };
   const onReport: Ledger["onReport"] = async (sent) => void Object.assign(last, sent, { at: performance.now() });
   const report = (): Report =>
     performance.now() - last.at < stuckMs ? last : { ...last, health: [healthOf("deals", stuckText(["the deals"]))] };
-  expose({ ...ledgerOf(parts), onReport }, endpoint);
-  const service = wrap<DealsService>(endpoint);
-  const starting = new AbortController();
-  const failed = once(worker, "error", { signal: starting.signal }).then(([error]) => Promise.reject(error));
-  const opened = await Promise.race([service.open(), failed]).catch((error: unknown) => ({
-    ok: false as const,
-    reason: because(error),
-  }));
-  starting.abort();
-  if (!opened.ok) await worker.terminate();
+  expose({ ...ledgerOf(parts), onReport }, thread.endpoint);
+  const opened = await thread
+    .call(async (service) => await service.open())
+    .catch((error: unknown) => ({ ok: false as const, reason: because(error) }));
+  if (!opened.ok) {
+    await thread.end();
+    return opened;
+  }
+  escalateFailure(thread);
   const close = async (): Promise<void> => {
-    await service.close();
-    await worker.terminate();
+    await thread.remote.close();
+    await thread.end();
   };
-  return opened.ok ? { ok: true, value: { service, report, close } } : opened;
+  return { ok: true, value: { service: thread.remote, report, close } };
 }
 
 function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger, "onReport"> {

@@ -23,6 +23,7 @@ import {
   textOf,
   type Value,
 } from "../../ledger/sqlite.ts";
+import { migrateDeals } from "../migrations/deals.ts";
 
 export type Store = Omit<Disk, "deal" | "held"> & {
   readonly deal: (id: string) => (Deal & { readonly changed: number }) | undefined;
@@ -30,7 +31,7 @@ export type Store = Omit<Disk, "deal" | "held"> & {
   readonly db: Database;
   readonly statements: Map<string, Statement>;
   /** By deal. Read from the opening's item, so that an erasure leaves no copy in another row. */
-  readonly contracts: Map<string, Deal["contract"]>;
+  readonly contracts: Map<string, Pick<DealContract, "path" | "hash" | "rules"> | undefined>;
   /** The copy of a contract that this party allows now. */
   allowed: (hash: string) => DealContract | undefined;
   /** Deleted bytes may be in the write-ahead log. */
@@ -76,14 +77,10 @@ const schema = `
     UPDATE usage SET bytes = bytes + new.bytes - old.bytes WHERE taker = new.taker; END;
   CREATE TRIGGER step_deleted AFTER DELETE ON step BEGIN
     UPDATE usage SET bytes = bytes - old.bytes WHERE taker = old.taker; END;
-  PRAGMA user_version = ${format}`;
-
-/** Version 0.4 lacks these tables, and ignores them. It compiled the sources of each opening, so they become the party's own copies. */
-const additions = `
-  CREATE TABLE arrival (deal TEXT REFERENCES step ON DELETE CASCADE, key TEXT, head TEXT, PRIMARY KEY (deal, key)) STRICT;
   CREATE TABLE receipt (deal TEXT REFERENCES step ON DELETE CASCADE, cluster TEXT, head TEXT, json TEXT, PRIMARY KEY (deal, cluster)) STRICT;
   CREATE TABLE contract (deal TEXT PRIMARY KEY REFERENCES step ON DELETE CASCADE, padding BLOB, content BLOB) STRICT;
-  INSERT INTO contract SELECT head, padding, content FROM step JOIN item USING (head) WHERE number = 0 AND position = ${positions.action}`;
+  CREATE TABLE card_names (deal TEXT PRIMARY KEY) STRICT;
+  PRAGMA user_version = ${format}`;
 
 /** What an item takes on disk apart from its content. */
 const itemOverheadBytes = 2 * pageBytes;
@@ -130,12 +127,7 @@ function adopt(store: Store, party: string, cluster: string): void {
   } else if (version !== format) throw new Error("a newer version of Juno has written it; use that version");
   const [owner] = all(store, "SELECT * FROM owner");
   if (owner?.party !== party) throw new Error(`it has the deals of another party, ${owner?.party}; move it away`);
-  store.db.exec("CREATE TABLE IF NOT EXISTS card_names (deal TEXT PRIMARY KEY) STRICT");
-  if (all(store, "SELECT 1 FROM sqlite_schema WHERE name = 'receipt'").length === 0) {
-    store.db.exec(additions);
-    // A backup's deals may have gone on under version 0.5.
-    if (Number(owner.is_backup) === 0) store.db.exec("INSERT OR IGNORE INTO card_names SELECT id FROM deal");
-  }
+  migrateDeals(store.db);
   // The log of a recovered cluster may end before these indexes, and lack these declarations.
   if (owner.cluster !== cluster) store.db.exec("UPDATE deal SET log_index = 0; UPDATE erasure SET is_declared = 0");
   if (Number(owner.is_backup) === 1) run(store, "UPDATE deal SET doubt_until = ?", Date.now() + stepLifeMs);
@@ -158,6 +150,7 @@ function run(store: Store, sql: string, ...values: Value[]): number {
 function readDeal(store: Store, row: Columns): Deal & { readonly changed: number } {
   const id = String(row.id);
   const isErased = Number(row.is_erased) === 1;
+  const contract = isErased ? undefined : contractOf(store, id);
   return {
     id,
     parties: String(row.parties).split(" "),
@@ -165,37 +158,46 @@ function readDeal(store: Store, row: Columns): Deal & { readonly changed: number
     head: textOf(row.head),
     time: Number(row.time),
     index: Number(row.log_index),
-    contract: isErased ? undefined : contractOf(store, id),
+    contract: contract && { path: contract.path, hash: contract.hash },
     isErased,
     doubtUntil: Number(row.doubt_until),
     changed: Number(row.changed),
   };
 }
 
-function contractOf(store: Store, id: string): Deal["contract"] {
+function contractOf(store: Store, id: string): ReturnType<Store["contracts"]["get"]> {
   if (!store.contracts.has(id)) {
     const contract = decodeContract(contentOf(store, id, positions.action));
-    store.contracts.set(id, contract && { path: contract.path, hash: contract.hash });
+    store.contracts.set(id, contract && { path: contract.path, hash: contract.hash, rules: contract.rules });
   }
   return store.contracts.get(id);
 }
 
-/** The party's own copy of a deal's contract: the one that it allows, or else the one that it allowed at the opening. */
+/**
+ * The party's own copy of a deal's contract: the one that it allows, or the one that it allowed at the opening. The rules are
+ * always those of the opening, since a contract has the same hash under several rules.
+ */
 export function sourcesOf(store: Store, id: string): DealContract | undefined {
-  const kept = (): Uint8Array | undefined =>
-    bytesOf(all(store, "SELECT * FROM contract WHERE deal = ?", id)[0]?.content);
-  return store.allowed(contractOf(store, id)?.hash ?? "") ?? decodeContract(kept() ?? new Uint8Array(0));
+  const opened = contractOf(store, id);
+  if (opened === undefined) return undefined;
+  const allowed = store.allowed(opened.hash);
+  if (allowed?.rules === opened.rules) return allowed;
+  // Sources that were checked under newer rules may not compile under those of the deal.
+  const kept = bytesOf(all(store, "SELECT * FROM contract WHERE deal = ?", id)[0]?.content);
+  const copy = (kept && decodeContract(kept)) ?? allowed;
+  return copy && { ...copy, rules: opened.rules };
 }
 
-/** True if the party had the deal under version 0.4, and never ran 0.5, which read names in another way. */
+/** True for a deal that came from a store of version 0.4. */
 export function hasCardNames(store: Store, deal: string): boolean {
   return all(store, "SELECT 1 FROM card_names WHERE deal = ?", deal).length > 0;
 }
 
-/** The deal's head when a call with this key first arrived. It outlasts refusals and restarts. */
-export function headAtArrival(store: Store, deal: string, key: string): string | undefined {
-  run(store, "INSERT OR IGNORE INTO arrival SELECT id, ?, head FROM deal WHERE id = ? AND NOT is_erased", key, deal);
-  return textOf(all(store, "SELECT head FROM arrival WHERE deal = ? AND key = ?", deal, key)[0]?.head);
+/** The head of a party's last call or opening. Documents alone do not count, since a party can attach them without reading. */
+export function headOfLastCall(store: Store, deal: string, party: string): string | undefined {
+  const sql = `SELECT head FROM step CROSS JOIN item USING (head) WHERE deal = ? AND state = 'done' AND taker = ?
+    AND position = ${positions.action} AND (number = 0 OR length(content) > 0) ORDER BY number DESC LIMIT 1`;
+  return textOf(all(store, sql, deal, party)[0]?.head);
 }
 
 /** Keeps the validators' receipt for this head, if the party has all steps up to it. */

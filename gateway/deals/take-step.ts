@@ -3,7 +3,7 @@
  *
  * Rule  the steps of one deal go one at a time, so that the gateway's own callers never compete
  * Rule  requests with one key share one attempt
- * Rule  a call is bound to the step at which it first arrived, however long it waits and however often it is repeated
+ * Rule  without `after`, a call is bound to its own party's last call before its arrival, however long it waits
  */
 import { hash, randomBytes } from "node:crypto";
 import { encodeCall, moduleOfExpectation, readAsTyped } from "../../client/contracts/encode-call.ts";
@@ -19,6 +19,7 @@ import {
 } from "../../deals/items.ts";
 import { decodeContract, withoutComments } from "../../deals/private-machine.ts";
 import { type Decided, type Held, type Refusal, type Request, refusal, type Verdict } from "../../deals/protocol.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import type { NamedMember } from "../../hopper/json/member-names.ts";
 import type { Call, DealStep, Effect } from "../../sdk/types.ts";
 import { type ContractExpectation, encodeContractCommand } from "../../state-machine/contract-command.ts";
@@ -32,7 +33,7 @@ import { noticeMs, queueMs, requestBytesMax, requestsMax } from "./limits.ts";
 import { machineOf } from "./machines.ts";
 import { namesForInput } from "./names.ts";
 import { showStep } from "./show.ts";
-import { headAtArrival, itemsOf, partiesOf, stepsFrom } from "./store.ts";
+import { headOfLastCall, itemsOf, partiesOf, stepsFrom } from "./store.ts";
 
 /** Without `deal`, it opens one. */
 export type Asked = {
@@ -51,9 +52,7 @@ export type Asked = {
 };
 
 type Refused = Omit<Refusal, "code"> & { readonly code: Refusal["code"] | "key-reused" };
-export type Taken = ({ readonly ok: true; readonly value: DealStep } | (Refused & { readonly effect: Effect })) & {
-  readonly warning?: string | undefined;
-};
+export type Taken = { readonly ok: true; readonly value: DealStep } | (Refused & { readonly effect: Effect });
 
 /** `group` names the parties. Each group has limits of its own, so that a silent partner delays only its own deals. */
 type Active = {
@@ -92,7 +91,7 @@ export async function takeStep(host: Host, { active, queues }: Requests, asked: 
   const parties =
     id === undefined ? partiesNamed(host, asked.with ?? []) : ({ ok: true, value: partiesOf(store, id) } as const);
   if (!parties.ok) return refuse(host, key, asked, parties);
-  const bound = { key, parties: parties.value, after: headBefore(host, key, asked) };
+  const bound = { key, parties: parties.value, after: headBefore(host, asked) };
   const [group, bytes] = [parties.value.toSorted().join(), bytesOfItems(asked.documents.map(({ content }) => content))];
   const others = [...active.values()].filter((one) => one.group === group);
   if (others.length >= requestsMax || others.reduce((sum, one) => sum + one.bytes, bytes) > requestBytesMax)
@@ -104,11 +103,13 @@ export async function takeStep(host: Host, { active, queues }: Requests, asked: 
     // Each step in the queue would wait for the same silent partner in turn.
     const isOver = end?.ok === false && (end === late || end.code === "no-partner");
     if (isOver) return refuse(host, key, asked, end);
-    const { names, warning, doubt } = await namesForInput(host, id, asked.call);
+    const { names, flaw, doubt } = await namesForInput(host, id, asked.call);
     // A repeated request must equal its first step, so its names decide nothing.
     if (doubt !== undefined && store.stepOfKey(key) === undefined)
       return refuse(host, key, asked, refusal("behind", `the gateway ${doubt}`), -1);
-    return { ...(await takeNow(host, bound, asked, names)), ...(warning && { warning }) };
+    if (flaw !== undefined && store.stepOfKey(key) === undefined)
+      return refuse(host, key, asked, refusal("malformed", flaw));
+    return takeNow(host, bound, asked, names);
   });
   const last = previous.then(() => taken).catch(() => undefined);
   active.set(key, { fingerprint, group, bytes, taken });
@@ -118,10 +119,10 @@ export async function takeStep(host: Host, { active, queues }: Requests, asked: 
 }
 
 /** The `after` of the protocol. Documents alone are bound only if their caller names a step. */
-function headBefore({ store }: Host, key: string, { deal = "", after, call, key: given }: Asked): string | undefined {
+function headBefore({ store, own }: Host, { deal = "", after, call }: Asked): string | undefined {
   if (typeof after === "number") return stepsFrom(store, deal, "done", after, 1)[0]?.head ?? "";
   if (after !== undefined || call === undefined) return after;
-  return (given === undefined ? store.deal(deal)?.head : headAtArrival(store, deal, key)) ?? "";
+  return headOfLastCall(store, deal, own.me) ?? "";
 }
 
 /** `now` is the agreed time at which the party had all steps, or -1 if it lacks some: one of those could have this key. */
@@ -223,12 +224,15 @@ function contentsOf(
 /** Callers name a contract and never send one: a contract of their own could pay out all the gateway's money. */
 function contractOf({ folder }: Host, name: string | undefined): Decided<Uint8Array> {
   if (name === undefined) return { ok: true, value: new Uint8Array(0) };
-  const [found, other] = folder.contracts().filter(({ path, hash }) => path === name || hash === name);
+  const named = folder.contracts().filter(({ path, hash }) => path === name || hash === name);
+  const current = named.filter(({ rules }) => rules === newestRules);
+  // A copy that was allowed under older rules opens no deal, but a repeated request still finds the one that it has opened.
+  const [found, other] = current.length > 0 ? current : named;
   if (found === undefined)
     return refusal("refused", "this gateway does not allow that contract; allow it with juno deal allow");
   if (other !== undefined)
     return refusal("malformed", "contract: several versions of it are allowed; give the hash of one");
-  return { ok: true, value: withoutComments(found, "members") };
+  return { ok: true, value: withoutComments({ ...found, rules: newestRules }, "members") };
 }
 
 function callOf(host: Host, id: string, call: Asked["call"], names: readonly NamedMember[]): Decided<Uint8Array> {

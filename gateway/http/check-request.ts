@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { because } from "../../config/files/because.ts";
+import { decodeText } from "../../config/files/text-file.ts";
 import { findLoss } from "../../hopper/json/exact-json.ts";
 import { judgeOf, type Names, shownName } from "../../sdk/unknown-names.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -95,16 +96,11 @@ function parameterValue(type: JsonSchema["type"], text: string): unknown {
   return read.ok ? read.value.document : text;
 }
 
-/** The media type is ignored but for its charset: `curl -d` sends a wrong one. */
-export function checkBody<Body>(
-  form: BodyForm<Body> | undefined,
-  advice: Advice,
-  bytes: Uint8Array,
-  type = "",
-): Read<Body> {
+/** `Content-Type` is ignored: `curl -d` sends a wrong media type, and some libraries declare Latin-1 whatever they send. */
+export function checkBody<Body>(form: BodyForm<Body> | undefined, advice: Advice, bytes: Uint8Array): Read<Body> {
   if (form === undefined)
     return { ok: true, value: undefined as Body, warnings: bytes.length === 0 ? [] : ["the body was ignored"] };
-  const text = decodeBody(bytes, type);
+  const text = decodeBody(bytes);
   return text.ok ? checkText(form, advice, text.value) : text;
 }
 
@@ -156,21 +152,11 @@ function flawOfStructure(text: string): string | undefined {
   return undefined;
 }
 
-/** UTF-8 goes first: some libraries declare Latin-1 whatever they send. */
-function decodeBody(bytes: Uint8Array, type: string): Checked<string> {
-  const declared = /;\s*charset="?([\w-]+)/i.exec(type)?.[1];
-  const marked = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
-  const text = decode(bytes, "utf-8") ?? decode(bytes, marked ?? declared ?? "utf-8");
-  return text === undefined
-    ? { ok: false, reason: "the body is not UTF-8; send UTF-8, or name its charset in Content-Type" }
-    : { ok: true, value: text };
-}
-
-function decode(bytes: Uint8Array, charset: string): string | undefined {
+function decodeBody(bytes: Uint8Array): Checked<string> {
   try {
-    return new TextDecoder(charset, { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
+    return { ok: true, value: decodeText(bytes) };
+  } catch (error) {
+    return { ok: false, reason: `the body's ${because(error).replace("save the file", "send it")}` };
   }
 }
 

@@ -1,6 +1,7 @@
 /** Generates the OpenAPI document from the table of routes, so that it cannot differ from them. */
 import { z } from "zod";
 import { jsonSchemaOf } from "./check-request.ts";
+import { problemTable } from "./problems.ts";
 import { type Content, json, type Route, route } from "./route.ts";
 import { anyObject, problemAnswer } from "./schemas.ts";
 
@@ -45,15 +46,19 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
     type: "http",
     scheme: "bearer",
     description:
-      "Needed if the gateway has named callers, OIDC or a tokenFile. Each operation lists the scopes that allow it.",
+      "Needed unless the gateway has no tokens, and you are its own user or root on Linux. Each operation lists the scopes that allow it.",
   };
   return {
     openapi: "3.1.0",
     info: {
       title: "Juno",
       version,
-      description:
+      description: [
         "The HTTP gateway of a Juno cluster. Every answer names the fields and parameters that were ignored, in `warnings` and in the header Juno-Warnings.",
+        "The header Juno-Cluster has the cluster's id, which a recovery changes. Juno-Behind has the number of entries that an old answer lacks.",
+        "Errors have these codes, which keep their meaning in later versions. 429 and 503 have Retry-After.",
+        problemTable(),
+      ].join("\n\n"),
     },
     // Relative to this document, so that it holds under a proxy's sub-path.
     servers: [{ url: "." }],

@@ -123,7 +123,7 @@ export function route<Query extends Shape, Body, Params extends Shape>({
     const params = checkParams(Object.entries(call.params));
     if (!params.ok) return onMalformed(params, call);
     const query = checkQuery([...call.search], advice);
-    const body = checkBody(description.body, advice, bytes, headers["content-type"]);
+    const body = checkBody(description.body, advice, bytes);
     const headed = checkHeaders(description, headers, body.ok ? body.value : undefined);
     warnings.push(...[query, body, headed].flatMap((part) => part.warnings ?? []));
     if (!query.ok) return onMalformed(query, call);

@@ -23,12 +23,12 @@ export const base64: z.ZodString = z.string().meta({ contentEncoding: "base64" }
 
 export const jsonValueSchema: z.ZodType<JsonValue> = z.custom<JsonValue>().meta({
   id: "JsonValue",
-  description: "A Hopper value: a string, a boolean, an array or an object. See docs/clients/values.md.",
+  description: "A Hopper value: a string, a boolean, an array or an object. See docs/clients/javascript.md.",
 });
 
 export const interfaceSchema: z.ZodType<ModuleInterface> = z.custom<ModuleInterface>(isTable).meta({
   id: "ModuleInterface",
-  description: "The shapes of a module's commands, events and tables. See docs/clients/values.md.",
+  description: "The shapes of a module's commands, events and tables. See docs/clients/javascript.md.",
   type: "object",
   additionalProperties: true,
 });
@@ -107,7 +107,12 @@ export function atLeastParameter(): z.ZodType<number> {
 }
 
 export function staleParameter(): z.ZodType<number> {
-  return z.int().min(0).max(1).default(0).describe("1: does not wait for the commands that this gateway has answered.");
+  return z
+    .int()
+    .min(0)
+    .max(1)
+    .default(0)
+    .describe("1: accepts an old answer from a gateway that is behind or cut off.");
 }
 
 const change = z
@@ -209,6 +214,7 @@ export const entrySchema: z.ZodType<Api.Entry> = z
     published: z.string().exactOptional().describe("The path of the module that this entry published or upgraded."),
     signers: z.array(z.string()).exactOptional().describe("The keys whose authority the command had."),
     ...typedOutcome,
+    cutEvents: z.literal(true).exactOptional().describe("The nodes left out events, or shortened a field of one."),
   })
   .meta({ id: "Entry", description: "A committed log entry with its result." });
 

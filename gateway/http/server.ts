@@ -5,10 +5,11 @@ import { gatewayDrainMs } from "../../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../../cluster/http/server.ts";
 import { because } from "../../config/files/because.ts";
 import type { HttpAddress } from "../../config/http-address.ts";
-import { anyone, type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
+import { connectionsEach, openFilesLimit } from "../../config/open-files.ts";
+import { type Caller, endOf, hasEnded, nobody, ownUser } from "../callers/callers.ts";
 import type { NoCaller } from "../callers/oidc.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";
-import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, restartMs, streamsMax } from "../limits.ts";
+import { bodyBytesMax, headerBytesMax, outgoingFiles, requestMs, restartMs, streamsMax } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
 import { type Access, indexesOf, traceOf } from "./access-log.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
@@ -30,7 +31,7 @@ export type ServerOptions = {
   readonly guards: Guards;
   /** The cluster's id in hex, by which the SDK notices a recovery. */
   readonly cluster?: string;
-  readonly identify: (headers: HttpRequest["headers"]) => Promise<Caller | NoCaller>;
+  readonly identify: (request: HttpRequest) => Promise<Caller | NoCaller>;
   readonly idleMs: number;
   readonly routes: readonly ServedRoute[];
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
@@ -94,6 +95,7 @@ export async function serve(first: ServerOptions): Promise<GatewayServer> {
       ...(until && { until }),
     };
   };
+  const connectionsMax = connectionsEach(1, outgoingFiles, openFilesLimit());
   const limits = { connectionsMax, headerBytesMax, requestMs, idleMs, drainMs: gatewayDrainMs };
   const server = await listenHttp({ ...options, limits, answer: respond });
   return {
@@ -148,7 +150,7 @@ async function answerOf(
     visit.refusal = hasToken ? detail : "no token was sent";
     return problem(code, detail, unread, code === "no-token" ? challenge(hasToken ? "invalid_token" : undefined) : {});
   };
-  const caller = route?.scope === "open" ? nobody : await identify(headers);
+  const caller = route?.scope === "open" ? nobody : await identify(request);
   if ("code" in caller) return refuse(caller);
   visit.caller = caller;
   const seconds = caller.spend(1);
@@ -159,7 +161,7 @@ async function answerOf(
   if (matched.kind === "none") return problem("not-found", "no route has this path; /openapi.json lists all");
   if (matched.kind === "method") return problem("method", `use ${matched.allowed[0]}`, {}, allow);
   const { scope, needsToken, bodyBytesMax: bytesMax = bodyBytesMax } = matched.route;
-  if (needsToken && caller.name === anyone)
+  if (needsToken && caller.name === ownUser)
     return refuse({ code: "no-token", detail: "this route always needs a token; make one with juno gateway token" });
   if (scope !== "open" && !hasKind(caller.scopes, scope))
     return refuse({ code: "no-scope", detail: lackOf(scope.map((kind) => (kind === "call" ? "call:MODULE" : kind))) });

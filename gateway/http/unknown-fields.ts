@@ -9,7 +9,7 @@ import { bodyValuesMax, unknownNamesMax } from "../limits.ts";
 export type UnknownField = { readonly path: JsonPath; readonly flaw: string };
 
 /** The advice of a route on names that stand in the wrong place. */
-export type Advice = Pick<Names, "guarded" | "elsewhere" | "key">;
+export type Advice = Pick<Names, "guarded" | "elsewhere" | "key" | "isRead">;
 
 type Walk = {
   readonly advice: Advice;

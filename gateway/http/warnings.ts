@@ -7,12 +7,17 @@ import type { Read } from "./check-request.ts";
 import type { Answer, Route } from "./route.ts";
 import { type Advice, placesIn } from "./unknown-fields.ts";
 
-type Described = Pick<Route, "method" | "params" | "query" | "headers" | "body" | "onlyReads">;
+type Described = Pick<Route, "method" | "path" | "params" | "query" | "headers" | "body" | "onlyReads">;
 
 const keyHeader = "Idempotency-Key";
 
 function sendsCommands({ method, onlyReads }: Described): boolean {
   return method === "POST" && onlyReads === undefined;
+}
+
+/** Browsers, monitors and programs of the original Juno add parameters of their own to the other paths. */
+function isRead(route: Described): boolean {
+  return !sendsCommands(route) && route.path.startsWith("/v1/");
 }
 
 /** Follows from the route's schemas, so that a new route is guarded like the others. */
@@ -41,7 +46,8 @@ export function adviceOf(route: Described): Advice {
   }
   if ("table" in params || "table" in query) guard("where", "/v1/tables takes where");
   const receipt = "ask for each command's receipt at /v1/commands/CLIENT/REQUEST?receipt=1";
-  return { guarded, elsewhere: { ...(sendsCommands(route) && { receipt }), ...Object.fromEntries(places) } };
+  const elsewhere = { ...(sendsCommands(route) && { receipt }), ...Object.fromEntries(places) };
+  return { guarded, elsewhere, isRead: isRead(route) };
 }
 
 /** Of all headers, only these are wishes: proxies and browsers add many others. */
@@ -49,17 +55,15 @@ export function checkHeaders(route: Described, given: IncomingHttpHeaders, body:
   const { method, headers = {} } = route;
   const warnings: string[] = [];
   if (method === "GET" && (Number(given["content-length"]) > 0 || given["transfer-encoding"] !== undefined))
-    warnings.push("the body was ignored; this route takes parameters in its URL");
+    return { ok: false, reason: "a GET has no body; write the parameters in its URL, as with curl -G" };
   if (given["last-event-id"] !== undefined && !("Last-Event-ID" in headers))
     warnings.push("the header Last-Event-ID was ignored");
   const hasKey = keyHeader in headers ? given["idempotency-key"] !== undefined : Object(body).key !== undefined;
   const unknownHeader = sendsCommands(route) && !hasKey ? Object.keys(given).find(namesKey) : undefined;
   if (unknownHeader === undefined) return { ok: true, value: undefined, warnings };
   const hasOwnKey = route.body !== undefined && placesIn(route.body.schema).some(([name]) => name === "key");
-  // The SDK of version 0.2 sends the header with signed commands, whose bytes take effect once in any case.
-  if (hasOwnKey)
-    return { ok: true, value: undefined, warnings: [`the header ${unknownHeader} was ignored; write key in the body`] };
-  const advice = keyHeader in headers ? `is unknown; write ${keyHeader}` : "is not supported here";
+  const ownAdvice = hasOwnKey ? "is not supported here; write key in the body" : "is not supported here";
+  const advice = keyHeader in headers ? `is unknown; write ${keyHeader}` : ownAdvice;
   return { ok: false, reason: `the header ${unknownHeader} ${advice}` };
 }
 

@@ -6,16 +6,15 @@
  */
 
 import { extname } from "node:path";
-import { MessageChannel, Worker } from "node:worker_threads";
-import { type Remote, wrap } from "comlink";
+import type { Remote } from "comlink";
 import type { ContractCall, FindModule } from "../../client/contracts/encode-call.ts";
 import { argumentFailure } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { withinAllowance } from "../../hopper/core/budget.ts";
 import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
-import { endpointOf } from "../../pools/endpoint.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { startCalledThread } from "../../pools/called-thread.ts";
+import { callOnDemand, endThread, type OnDemandThread } from "../../pools/on-demand-thread.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
 import { cacheQuery, decodeQuestion } from "../../state-machine/query.ts";
@@ -26,22 +25,17 @@ import type { CheckerService } from "./checker-thread.ts";
 import { type Encoded, encodeWithin } from "./encode-within.ts";
 import { standardModule } from "./published-sources.ts";
 
-export type Checker = {
+export type Checker = OnDemandThread<CheckerService> & {
   readonly stateMachine: Pick<StateMachine, "contracts" | "query">;
-  thread: Thread | undefined;
   /** The end of the last job. Jobs queue here, so that those whose callers have gone can be skipped. */
   last: Promise<unknown>;
-  idle: NodeJS.Timeout | undefined;
   isClosed: boolean;
 };
 
-type Thread = {
-  readonly worker: Worker;
-  readonly remote: Remote<CheckerService>;
-};
-
 export function createChecker(stateMachine: Checker["stateMachine"]): Checker {
-  return { stateMachine, thread: undefined, last: Promise.resolve(), idle: undefined, isClosed: false };
+  const file = new URL(`./checker-thread${extname(import.meta.filename)}`, import.meta.url);
+  const start: Checker["start"] = () => startCalledThread(file, "gateway/checker", {});
+  return { stateMachine, start, idleMs: checkerIdleMs, last: Promise.resolve(), isClosed: false };
 }
 
 /** A job under way never ends. */
@@ -103,30 +97,14 @@ function runJob<T>(
 ): Promise<T | undefined> {
   const result = checker.last.then(async () => {
     if (signal.aborted || checker.isClosed) return undefined;
-    clearTimeout(checker.idle);
-    checker.thread ??= startThread();
-    try {
-      const [{ remote }, { contracts }] = [checker.thread, checker.stateMachine];
+    const { contracts } = checker.stateMachine;
+    return await callOnDemand(checker, async (remote) => {
       await remote.learn(contracts.machine.rules.number, sourcesFor(contracts, paths));
       return await job(remote);
-    } finally {
-      checker.idle = setTimeout(endThread, checkerIdleMs, checker).unref();
-    }
+    });
   });
   checker.last = result.catch(() => undefined);
   return result;
-}
-
-/** An uncaught error of the thread ends the process. */
-function startThread(): Thread {
-  const { port1, port2: port } = new MessageChannel();
-  const worker = new Worker(new URL(`./checker-thread${extname(import.meta.filename)}`, import.meta.url), {
-    name: "gateway/checker",
-    workerData: port,
-    transferList: [port],
-    resourceLimits: threadMemory,
-  });
-  return { worker, remote: wrap<CheckerService>(endpointOf(port1)) };
 }
 
 /** All versions of these modules and of those that they import, in the order of publication: checking every module could take seconds. */
@@ -140,11 +118,4 @@ export function sourcesFor({ machine, checked }: Contracts, named: readonly stri
     for (const hash of imports) paths.add(checked.get(hash)?.path ?? path);
   }
   return all.filter(({ path }) => paths.has(path));
-}
-
-async function endThread(checker: Checker): Promise<void> {
-  const { thread } = checker;
-  clearTimeout(checker.idle);
-  checker.thread = undefined;
-  await thread?.worker.terminate();
 }

@@ -54,4 +54,4 @@ const service: CheckerService = {
   },
 };
 
-expose(service, endpointOf(workerData));
+expose(service, endpointOf(workerData.port));

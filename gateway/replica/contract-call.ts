@@ -72,7 +72,7 @@ async function payloadOfCall(replica: ContractSource, call: Call, request: Askin
     if (standing === "unknown") return signal.aborted ? stopping : unconfirmed(replica, mistake);
     if (standing === "upgraded") encoded = await encode();
   }
-  // The call may fit an upgrade that the replica has not reached. Nodes of version 0.1 never report how far their log goes.
+  // The call may fit an upgrade that the replica has not reached. Without `committed`, there is nothing to wait for.
   if (encoded?.ok === false && hasAll && committed !== undefined) {
     if (!(await waitUntilCurrent(replica, signal)))
       return notYet(replica, `. So far, the call is wrong: ${encoded.reason}`);

@@ -1,6 +1,6 @@
 /** Makes the receipt of a past entry from the gateway's own copy of the log. Source: docs/clients/receipts.md, Receipts of past entries. */
+import { base64 } from "@scure/base";
 import { sha256 } from "../../pools/sha256.ts";
-import { base64Of } from "../../sdk/base64.ts";
 import type { ReportedEntry } from "../../sdk/check-reported-entry.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
@@ -28,7 +28,7 @@ export function reportedEntryOf(results: Results, genesis: Genesis, index: numbe
     const { validators } = results.configurationAfter(row.entry as LogIndex)?.configuration ?? configurationOf(genesis);
     const reports = withPaths(commands, receiptSignersOf(validators.length), { genesis, first, index, nodeAt });
     if (reports !== undefined)
-      return { index, signed: base64Of(entry.command), outcome: base64Of(entry.outcome), first, reports };
+      return { index, signed: base64.encode(entry.command), outcome: base64.encode(entry.outcome), first, reports };
   }
   return undefined;
 }
@@ -44,7 +44,7 @@ function withPaths(
   const reader = createCommandReader(clusterIdOf(sha256, genesis));
   let paths = 0;
   const reports = commands.map((command) => {
-    const signed = base64Of(command);
+    const signed = base64.encode(command);
     if (paths === needed || !reader.read(command, 0, command.length)) return { signed };
     const said = decodeContractCommand(command.subarray(reader.payloadStart, reader.payloadEnd));
     if (said?.kind !== "clock" || said.applied === undefined || said.applied.index < index) return { signed };

@@ -3,6 +3,7 @@
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import type { Stages } from "../../hopper/core/stages.ts";
+import { memberOf } from "../../hopper/json/interface.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
@@ -25,6 +26,7 @@ import { runInSlices } from "../in-slices.ts";
 import { typedInSteps } from "../typed-in-steps.ts";
 import type { Chunk } from "./chunk.ts";
 import { commandText } from "./command-text.ts";
+import { rowsThatMayPass } from "./may-pass.ts";
 import { rowNameOf } from "./row-history.ts";
 
 /** Callers' choice of entries and fields. An entry has to pass every filter. */
@@ -69,6 +71,8 @@ type Typed = TypedOutcome & {
   readonly call?: ShownCall;
   readonly signers?: readonly string[];
   readonly published?: string;
+  /** Events are missing, or one has a shortened field. */
+  readonly cutEvents?: true;
 };
 
 type Read = {
@@ -99,9 +103,10 @@ export function createEntryWriter(sources: EntrySources): EntryWriter {
     const written: WrittenEntry[] = [];
     // Read first: the chunk may be pruned during a pause.
     const [start, end] = [Math.max(0, from - chunk.first), Math.min(chunk.commands.length, to - chunk.first + 1)];
-    const times = Array.from({ length: end - start }, (_, i) => sources.timeOf(chunk.first + start + i));
-    for (let row = start; row < end; row++) {
-      const time = times[row - start];
+    const rows = rowsThatMayPass(chunk, { start, end }, filter, sources.contracts);
+    const times = rows.map((row) => sources.timeOf(chunk.first + row));
+    for (const [i, row] of rows.entries()) {
+      const time = times[i];
       const entry = all[row] ?? readEntry(chunk, row, sources.reader);
       all[row] = entry;
       if (passesTime(time, filter) && passes(entry, filter) && (yield* passesTyped(sources, entry, filter)))
@@ -142,11 +147,14 @@ function* passesTyped(sources: EntrySources, entry: Read, { module, event, table
   const { call, published, events = [], rows = [] } = yield* typedOf(sources, entry);
   const isWanted = (one: (typeof events)[number]): boolean =>
     event === `${one.module}.${one.name}` || (event === one.name && (module ?? one.module) === one.module);
+  // The events that the nodes left out may be any module's.
+  const mayHaveAny = lacksEvents(entry.outcome?.text ?? "");
   return (
     (module === undefined ||
+      mayHaveAny ||
       published === module ||
       [call, ...events, ...rows].some((one) => one?.module === module)) &&
-    (event === undefined || events.some(isWanted) || lacksEvents(entry.outcome?.text ?? "")) &&
+    (event === undefined || events.some(isWanted) || mayHaveAny) &&
     (table === undefined || rows.some((one) => `${one.module}.${one.table}` === table))
   );
 }
@@ -154,7 +162,7 @@ function* passesTyped(sources: EntrySources, entry: Read, { module, event, table
 function* jsonOf(
   sources: EntrySources,
   entry: Read,
-  { withText, isTyped }: Filter,
+  { withText, isTyped, module, event }: Filter,
   time: number | undefined,
 ): Stages<string> {
   const { head, payload, outcome } = entry;
@@ -166,11 +174,12 @@ function* jsonOf(
       (isOpaque ? applicationText(payload) : commandText(payload, sources.contracts.machine)),
     ...(outcome === undefined ? { repeat: true } : { ok: outcome.ok, changes: outcome.diff }),
   });
-  const mayBeCut = head.index <= sources.cutUpTo() && (yield* typedOf(sources, entry)).cut;
+  const showsCuts = head.index <= sources.cutUpTo() || module !== undefined || event !== undefined;
+  const { cut, cutEvents } = showsCuts ? yield* typedOf(sources, entry) : { cut: undefined, cutEvents: undefined };
   const more = JSON.stringify({
     ...(time !== undefined && { time: new Date(time).toISOString() }),
     ...(withText && { text: outcome?.text }),
-    ...(isTyped ? yield* typedOf(sources, entry) : mayBeCut && { cut: true }),
+    ...(isTyped ? yield* typedOf(sources, entry) : { cut, cutEvents }),
   });
   return more === "{}" ? entry.json : `${entry.json.slice(0, -1)},${more.slice(1)}`;
 }
@@ -196,7 +205,13 @@ function* readTyped(sources: EntrySources, entry: Read): Stages<Typed> {
   const { machine, checked } = sources.contracts;
   const module = checked.get(moduleNamed(machine, inner.module)?.ir.hash ?? "");
   const call = showTypedCall(inner, module && interfaceOfModule(module));
-  return { call: { ...call, module: module?.path ?? call.module }, ...typed };
+  const cutEvents = typed.cut && (head.index <= sources.cutUpTo() || lacksEvents(outcome.text) || hasCutField(typed));
+  return { call: { ...call, module: module?.path ?? call.module }, ...typed, ...(cutEvents && { cutEvents }) };
+}
+
+function hasCutField({ events = [] }: TypedOutcome): boolean {
+  const parts = events.flatMap(({ fields }) => [fields, ...Object.values(fields)]);
+  return parts.some((part) => memberOf(part, "$cut") !== undefined);
 }
 
 /** The keys whose authority the command had. After an error, as for a wrong signature, the listed keys are not named. */

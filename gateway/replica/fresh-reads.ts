@@ -1,13 +1,15 @@
 /**
  * Lets reads wait for the replica, which learns of an entry a little later than the sender of its command.
  *
- * Rule  a read sees every command whose result this gateway had shown to anyone when the read came, unless it has `stale`
+ * Rule  a read sees every command whose result this gateway had shown to anyone when the read came
+ * Rule  a gateway that is behind first applies all that it knows to be committed, and one that is cut off refuses
+ * Rule  a read with `stale` waits only for its own `atLeast`
  */
 
 import type { Answer } from "../http/route.ts";
 import { atLeastMs, dearOutcomeBytesMin, dearResultsMin, lagMs } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
-import { behind } from "./progress.ts";
+import { behind, entriesBehind, outOfDate } from "./progress.ts";
 import type { Replica } from "./replica.ts";
 
 export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry"> & {
@@ -46,26 +48,36 @@ export function waitForEntry(replica: Freshness, index: number): Promise<boolean
   return waitForReplica(replica, isOver, lagMs);
 }
 
-/** Answers once state and log have this gateway's own commands and entry `atLeast`; after `atLeastMs`, with 503 `behind`. */
+/** Answers once state and log are current and have entry `atLeast`; otherwise with 503 `behind`. */
 export async function whenFresh(
   replica: Freshness,
   { signal, atLeast, stale }: { readonly signal: AbortSignal; readonly atLeast?: number; readonly stale?: number },
   answer: () => Answer | Promise<Answer>,
 ): Promise<Answer> {
-  return (await waitUntilFresh(replica, signal, atLeast, stale === 1)) ? answer() : behind(replica.progress());
+  if (await waitUntilFresh(replica, signal, atLeast, stale === 1)) return answer();
+  const progress = replica.progress();
+  return stale !== 1 && progress.isReady && progress.doubt ? outOfDate(progress.doubt, progress) : behind(progress);
 }
 
 /** False if the time is over first. Without an entry to wait for, it does not wait for the end of a long replay. */
-export function waitUntilFresh(
+export async function waitUntilFresh(
   replica: Freshness,
   signal: AbortSignal,
   atLeast?: number,
   mayBeStale = false,
 ): Promise<boolean> {
-  const wanted = Math.max(atLeast ?? 0, mayBeStale ? 0 : replica.written.index);
+  // Such a gateway has nothing to catch up with, so it waits only as long as a connection takes to come back.
+  const isCutOff = (): boolean => {
+    const { isReady, doubt, applied, committed = 0 } = replica.progress();
+    return isReady && doubt !== undefined && applied >= committed;
+  };
+  if (!mayBeStale && isCutOff() && !(await waitForReplica(replica, () => !isCutOff(), lagMs, signal))) return false;
+  // A gateway that keeps up always lacks a few entries under load. Its reads do not wait for other clients' work.
+  const known = entriesBehind(replica.progress()) > 0 ? knownIndexOf(replica) : replica.written.index;
+  const wanted = Math.max(atLeast ?? 0, mayBeStale ? 0 : known);
   const isFresh = (): boolean => {
-    const { isReady, applied } = replica.progress();
-    return isReady && Math.min(applied, replica.results.last) >= wanted;
+    const { isReady, doubt, applied } = replica.progress();
+    return isReady && (mayBeStale || doubt === undefined) && Math.min(applied, replica.results.last) >= wanted;
   };
   return waitForReplica(replica, isFresh, wanted === 0 && atLeast === undefined ? lagMs : atLeastMs, signal);
 }

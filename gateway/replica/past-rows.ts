@@ -36,6 +36,8 @@ export type View = {
   usedAt: number;
   /** Whether a reader has further pages to read. */
   isNeeded: boolean;
+  /** Whether a reader has come back for a further page. */
+  isContinued: boolean;
 };
 
 export type PastRows = {
@@ -101,12 +103,18 @@ function dropOldest(past: PastRows): void {
   dropViews(past);
 }
 
+/** Most readers never ask for a second page, so their views go first, except for the one in use. */
 function dropViews({ views }: PastRows): void {
+  const now = performance.now();
+  for (const view of views) if (now - view.usedAt >= viewIdleMs) views.delete(view);
   let size = views.values().reduce((sum, view) => sum + view.size, 0);
-  for (const view of views) {
-    if (views.size <= viewsMax && size <= viewBytesMax && performance.now() - view.usedAt < viewIdleMs) return;
+  const fits = (): boolean => views.size <= viewsMax && size <= viewBytesMax;
+  if (fits()) return;
+  const unused = [...views].slice(0, -1).filter(({ isContinued }) => !isContinued);
+  for (const view of new Set([...unused, ...views])) {
     views.delete(view);
     size -= view.size;
+    if (fits()) return;
   }
 }
 
@@ -153,6 +161,7 @@ export function viewOf(past: PastRows, table: Table, at: number): View | undefin
     size: 0,
     usedAt: 0,
     isNeeded: false,
+    isContinued: false,
   };
   view.usedAt = performance.now();
   past.views.delete(view);

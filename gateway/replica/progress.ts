@@ -4,7 +4,7 @@ import type { Health } from "../../cluster/status/health.ts";
 import { behindWarning, oldAnswerWarning } from "../../sdk/old-answers.ts";
 import { plural } from "../../wire/plural.ts";
 import { problem } from "../http/problems.ts";
-import type { Answer, Route, ServedRoute } from "../http/route.ts";
+import type { Answer, RawCall, Route, ServedRoute } from "../http/route.ts";
 import { addWarning, addWarningToHeader } from "../http/warnings.ts";
 import { entriesWaitingMax } from "../limits.ts";
 import type { Progress } from "./replica.ts";
@@ -14,6 +14,22 @@ export function behind(progress: Progress): Answer {
   return failure === undefined
     ? problem("behind", detailOfProgress(progress), { applied, committed })
     : problem("internal", detailOfProgress(progress));
+}
+
+/** Refuses a read of the state. `cause` continues "the gateway", as in "reaches 0 of 4 validators". */
+export function outOfDate(cause: string, { applied, committed }: Progress): Answer {
+  const detail = `the gateway ${cause}, so its copy of the ledger may be out of date; to read it anyway, add stale=1`;
+  return problem("behind", detail, { applied, committed: committed ?? null });
+}
+
+export function allowsStale({ search }: Pick<RawCall, "search">): boolean {
+  return search.get("stale") === "1";
+}
+
+/** For a route that reads the state. Its answer can be old only if the caller has allowed that. */
+export function reportingLagIfStale<R extends ServedRoute>(route: R, progress: () => Progress): R {
+  const reporting = reportingLag(route, progress);
+  return { ...route, handle: (call: RawCall) => (allowsStale(call) ? reporting : route).handle(call) };
 }
 
 /** The number of committed entries that the replica lacks; 0 if these are only the few that are always on their way under load. */

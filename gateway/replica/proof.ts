@@ -22,7 +22,7 @@ export async function waitForProof(
   const { history } = replica.results;
   const results = history?.live ?? replica.results;
   if (history !== undefined && index < results.first) return earlierProof(history, index);
-  for (const until = performance.now() + ms; ; ) {
+  for (const until = performance.now() + ms; ;) {
     const { last } = results;
     const proof = await runInSlices(proofOf(results, index));
     const leftMs = until - performance.now();
@@ -71,7 +71,7 @@ export function* proofOf(results: Results, index: LogIndex): Stages<Proof | unde
 /** The chunks from the entry's own to the next one that ends in a certificate. */
 function* chunksToCertificate(results: Results, index: LogIndex): Stages<Chunk[]> {
   const chunks: Chunk[] = [];
-  for (let chunk = results.chunkAt(index); chunk !== undefined; ) {
+  for (let chunk = results.chunkAt(index); chunk !== undefined;) {
     chunks.push(chunk);
     if (chunk.certificate !== undefined) return chunks;
     yield;

@@ -13,7 +13,7 @@ export function publishedSources({ progress, state }: Pick<Replica, "progress" |
 
 const standardModules = new Map<string, CheckedModule>();
 
-/** This program's own version of a standard module. So these can be called where nodes of version 0.1 do not send their log. */
+/** This program's own version of a standard module. So these can be called before the replica has read the log. */
 export function standardModule(path: string): CheckedModule | undefined {
   const source = standardModules.has(path) ? undefined : standardSource(path);
   const checked = source && checkSource(source);

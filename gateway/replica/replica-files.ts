@@ -1,13 +1,10 @@
 /** Opens a replica's entries and its state. Entries that it cannot continue are set aside as a volume, and never deleted. */
-import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { HostOptions } from "../../cluster/replica/catch-up-host.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import type { Digest } from "../../wire/types.ts";
-import { removeBooksFile } from "./books/books-file.ts";
-import { openResultsCopies } from "./history/results-copy.ts";
-import { adoptVolume, booksName, eraFolder, markOf, resultsName, setAside } from "./history/volume-files.ts";
+import { adoptInterim } from "../migrations/adopt-interim.ts";
+import { markOf, resultsName, setAside } from "./history/volume-files.ts";
 import { Discontinued, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { type Beginning, openResults, type Results } from "./results.ts";
 import { Damaged } from "./results-file.ts";
@@ -60,16 +57,4 @@ export function openReplicaFiles(
       else onNote("info", `the entries up to ${error.last} are kept in ${setAside(folder, cluster, error)}`);
     }
   }
-}
-
-/** Up to Juno 0.5, a gateway that started far behind kept its newest entries in `interim`. The nodes may have pruned them since. */
-function adoptInterim(data: string, cluster: Digest): void {
-  const folder = join(data, "interim");
-  if (!existsSync(folder)) return;
-  const opened = new DisposableStack();
-  const hasEntries = openResultsCopies(folder, cluster, opened).some(({ base, last }) => last > base);
-  opened.dispose();
-  removeBooksFile(join(folder, booksName));
-  if (hasEntries) adoptVolume(eraFolder(data, cluster), folder);
-  else rmSync(folder, { recursive: true, force: true });
 }

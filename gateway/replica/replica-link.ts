@@ -1,14 +1,12 @@
 /** The replica as the thread that answers HTTP sees it: starts replica-thread.ts, passes work to it, and keeps a copy of its standing. */
-import { addAbortListener, once } from "node:events";
+import { addAbortListener } from "node:events";
 import { extname } from "node:path";
-import { MessageChannel, Worker } from "node:worker_threads";
-import { expose, type Remote, wrap } from "comlink";
+import { expose, type Remote } from "comlink";
 import type { Prover } from "../../client/receipts/with-receipt.ts";
 import { stuckMs } from "../../cluster/http/limits.ts";
 import { stuckText } from "../../cluster/http/readiness.ts";
 import { because } from "../../config/files/because.ts";
-import { endpointOf } from "../../pools/endpoint.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import { escalateFailure, startCalledThread } from "../../pools/called-thread.ts";
 import type { Checked } from "../../wire/types.ts";
 import type { EncodeContracts } from "../commands/read-command.ts";
 import type { RowQuestion } from "../deals/public-rows.ts";
@@ -49,15 +47,9 @@ export async function startReplicaThread({
   askMembersIndex,
   ...boot
 }: Options): Promise<Checked<ReplicaLink>> {
-  const { port1, port2: port } = new MessageChannel();
-  const worker = new Worker(new URL(`./replica-thread${extname(import.meta.filename)}`, import.meta.url), {
-    name: "gateway/replica",
-    workerData: { ...boot, port } satisfies ReplicaBoot,
-    transferList: [port],
-    resourceLimits: threadMemory,
-  });
-  const endpoint = endpointOf(port1);
-  const remote = wrap<ReplicaService>(endpoint);
+  const file = new URL(`./replica-thread${extname(import.meta.filename)}`, import.meta.url);
+  const thread = startCalledThread<ReplicaService>(file, "gateway/replica", boot);
+  const { remote } = thread;
   const listeners = new Set<() => void>();
   const restart = Promise.withResolvers<string>();
   let standing: Partial<Standing> = {};
@@ -71,9 +63,15 @@ export async function startReplicaThread({
     askMembersIndex,
     askValidators: (question, options) => query(question, { ...options, signal: AbortSignal.timeout(atLeastMs) }),
   };
-  expose(host, endpoint);
-  const opened = await openReplicaOn(worker, remote);
-  if (!opened.ok) return opened;
+  expose(host, thread.endpoint);
+  const opened = await thread
+    .call(async () => await remote.open())
+    .catch((error: unknown) => ({ ok: false as const, reason: `the replica cannot start: ${because(error)}` }));
+  if (!opened.ok) {
+    await thread.end();
+    return opened;
+  }
+  escalateFailure(thread);
   const { routes, progress, newest } = opened.value;
   const own: Own = { remote, written: { index: 0 }, lastJob: 0, toEncode: [] };
   const watch = watchThread(remote);
@@ -100,7 +98,7 @@ export async function startReplicaThread({
     close: async () => {
       watch.stop();
       await remote.close();
-      await worker.terminate();
+      await thread.end();
     },
   };
   return { ok: true, value: link };
@@ -118,19 +116,6 @@ function watchThread(remote: Remote<ReplicaService>): { readonly isStuck: () => 
     unanswered = 0;
   }, pingMs).unref();
   return { isStuck: () => unanswered * pingMs > stuckMs, stop: () => clearInterval(timer) };
-}
-
-/** Ends the thread if it fails. */
-async function openReplicaOn(worker: Worker, remote: Remote<ReplicaService>): ReturnType<ReplicaService["open"]> {
-  const starting = new AbortController();
-  const failed = once(worker, "error", { signal: starting.signal }).then(([error]) => Promise.reject(error));
-  const opened = await Promise.race([remote.open(), failed]).catch((error: unknown) => ({
-    ok: false as const,
-    reason: `the replica cannot start: ${because(error)}`,
-  }));
-  starting.abort();
-  if (!opened.ok) await worker.terminate();
-  return opened;
 }
 
 async function runJob<T>(own: Own, signal: AbortSignal | undefined, post: (job: Job) => Promise<T>): Promise<T> {

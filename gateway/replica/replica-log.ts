@@ -11,14 +11,14 @@ export function logOfResults(results: Results, { genesis, verify }: Trust): Know
   const cluster = clusterIdOf(sha256, genesis);
   const base = results.beginning()?.index ?? originIndexOf(genesis);
   const changes: InForce[] = [];
-  for (let one = results.configurationAfter(results.last); one !== undefined; ) {
+  for (let one = results.configurationAfter(results.last); one !== undefined;) {
     changes.push(one);
     one = results.configurationAfter((one.origin.index - 1) as LogIndex);
   }
 
   function read(from: LogIndex, to: LogIndex): readonly Segment[] {
     const segments: Segment[] = [];
-    for (let next = from; next <= to; ) {
+    for (let next = from; next <= to;) {
       const chunk = results.chunkAt(next);
       const segment = chunk && results.segmentOf(chunk);
       if (segment === undefined || lastOf(segment) < next) break;

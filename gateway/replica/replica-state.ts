@@ -46,6 +46,8 @@ export type ReplicaState = {
   readonly past: PastRows;
   /** Why an operator has to look at this state; undefined if all is well. */
   readonly fault: () => string | undefined;
+  /** True while f+1 validators report other results or states. */
+  readonly isDisputed: () => boolean;
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
@@ -167,6 +169,7 @@ export function openReplicaState(options: Options): ReplicaState {
     machine,
     past,
     fault: () => faultOf(state, loading),
+    isDisputed: () => disagreementOf(state.comparisons) !== undefined,
     awaitsHash,
     isPaused: () => awaitsHash() || (loading.hash !== undefined && !isLoaded(loading.hash)),
     appliedIndex: () => state.appliedIndex,

@@ -14,6 +14,7 @@ import { createVersionWatch } from "../../client/contracts/later-versions.ts";
 import { publishedModules } from "../../client/contracts/published-modules.ts";
 import type { Answer as Agreed, QueryOptions } from "../../client/queries.ts";
 import type { Prover } from "../../client/receipts/with-receipt.ts";
+import { printDirectly } from "../../cluster/direct-output.ts";
 import { isWhole } from "../../cluster/http/server.ts";
 import type { ClientConfig } from "../../config/client-config.ts";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
@@ -94,6 +95,7 @@ type Opened = { readonly replica: StartedReplica; readonly routes: readonly Rout
 const standingMs = 100;
 
 const { port, client, gateway }: ReplicaBoot = workerData;
+printDirectly();
 const endpoint = endpointOf(port);
 const host = wrap<Host>(endpoint);
 const jobs = new Map<number, AbortController>();

@@ -194,7 +194,9 @@ function progressOf(own: Own): Progress {
   const fork = own.failure === undefined ? rollbackOf(own.forks) : own.fork;
   const failure = own.failure ?? fork;
   const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
-  const doubt = own.follower?.doubt?.();
+  // An auditor's gateway reads files, and may replay them with a corrected module.
+  const isDisputed = own.options.follow === undefined && own.state.isDisputed();
+  const doubt = own.follower?.doubt?.() ?? (isDisputed ? "has a state on which the validators disagree" : undefined);
   own.readyAt ??= knownIndex;
   const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
   return {

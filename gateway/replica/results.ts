@@ -17,7 +17,8 @@ import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from 
 import { bytesOfChunk, type Chunk, lastIndexOf, packBody } from "./chunk.ts";
 import type { History } from "./history/history.ts";
 import { setAside } from "./history/volume-files.ts";
-import { checked, Damaged, damageIn, Foreign, openResultsFile, rowWriter } from "./results-file.ts";
+import { openResultsFile } from "./open-results-file.ts";
+import { checked, Damaged, damageIn, Foreign, rowWriter } from "./results-file.ts";
 import { beginningOf, checkedSegment, chunkOf, inForceOf, soundEndsOf } from "./results-rows.ts";
 import { openRowHistory, type RowHistory } from "./row-history.ts";
 import { openStoredTimes, type StoredTimes, type TimeRow } from "./stored-times.ts";
@@ -374,7 +375,7 @@ function put({ insert, cache }: Store, chunk: Chunk): void {
 function joinSmall(store: Store): void {
   const { db, statements, cache, smallFrom, last } = store;
   const parts: Chunk[] = [];
-  for (let index = smallFrom; index <= last; ) {
+  for (let index = smallFrom; index <= last;) {
     const part = chunkAt(store, index as LogIndex);
     if (part === undefined) return;
     parts.push(part);

@@ -35,7 +35,7 @@ import { gapsText } from "./history/gaps-text.ts";
 import { closeHistory, findVolumes, type History, openHistory, volumesWith } from "./history/history.ts";
 import { joinedResults, Missing } from "./history/joined-results.ts";
 import { keepHistory, progressOfGaps } from "./history/keep-history.ts";
-import { reportingLag, stillFetching } from "./progress.ts";
+import { reportingLag, reportingLagIfStale, stillFetching } from "./progress.ts";
 import { openReplica, type Replica, type ReplicaOptions } from "./replica.ts";
 import type { Results } from "./results.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
@@ -207,15 +207,16 @@ export function replicaRoutes(
   const versions = createVersionWatch((question) => publishedModules(prover, question));
   // Their 410 is about earlier states, which no fetched entry brings back.
   const tables = tableRoutes(replica, versions);
-  return [
+  const ofState = [...tables, ...booksRoutes(replica), ...stateRoutes(replica, prover, versions)];
+  const ofLog = [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts, newest: replica.newest }),
     ...receiptRoutes(replica),
-    ...tables,
-    ...booksRoutes(replica),
     ...changesRoutes(replica),
-    ...stateRoutes(replica, prover, versions),
-  ]
-    .map((route) => unlessOff(tables.includes(route) ? route : refusingGaps(route, replica), genesis))
-    .map((route) => withCurrentMembers(route, replica))
-    .map((route) => reportingLag(route, replica.progress));
+  ];
+  const guarded = (route: Route): Route =>
+    withCurrentMembers(unlessOff(tables.includes(route) ? route : refusingGaps(route, replica), genesis), replica);
+  return [
+    ...ofLog.map((route) => reportingLag(guarded(route), replica.progress)),
+    ...ofState.map((route) => reportingLagIfStale(guarded(route), replica.progress)),
+  ];
 }

@@ -151,16 +151,8 @@ function conditionOf({ declared, module, members }: FoundTable, name: string, wa
   return refusal;
 }
 
-/**
- * A page shows one state: other work has its turns during a long search, and the page ends early if an entry takes effect. With a
- * `moment`, it shows that state however many do, or rejects with `Forgotten`.
- */
-export async function readPage(
-  found: FoundTable,
-  request: PageRequest,
-  appliedIndex: () => number,
-  moment?: Moment,
-): Promise<Checked<Page>> {
+/** Shows the state of `moment`, however many entries take effect meanwhile, or rejects with `Forgotten`. */
+export async function readPage(found: FoundTable, request: PageRequest, moment: Moment): Promise<Checked<Page>> {
   const { key = [], where = {}, after = "", limit } = request;
   const prefix = prefixOf(found, key);
   if (!prefix.ok) return prefix;
@@ -171,13 +163,11 @@ export async function readPage(
     conditions.push(condition.value);
   }
   const { table } = found;
-  if (moment !== undefined) await runInSlices(catchUp(moment.past, viewAt(moment, table)));
-  const rowsFrom: RowsFrom = (from) =>
-    moment === undefined ? table.rowsFrom(from) : rowsAt(moment.past, viewAt(moment, table), from);
-  const start = await runInSlices(startOf(rowsFrom, after));
+  await runInSlices(catchUp(moment.past, viewAt(moment, table)));
+  const rowsFrom: RowsFrom = (from) => rowsAt(moment.past, viewAt(moment, table), from);
+  const start = await runInSlices(startOf(rowsFrom, after.slice(after.indexOf("~") + 1)));
   const from = start > prefix.value ? start : prefix.value;
   const scan: Scan = { prefix: prefix.value, conditions, limit, rows: [], from, looked: 0, letters: 0 };
-  const index = moment?.at ?? appliedIndex();
   do {
     scanSlice(table, rowsFrom, scan);
     found.machine.home.openRows.trim();
@@ -187,9 +177,10 @@ export async function readPage(
       scan.large = undefined;
       await nextTurn();
     } else if (!isFull(scan)) await nextTurn();
-  } while (!isFull(scan) && (moment !== undefined || appliedIndex() === index));
-  if (moment !== undefined) keepOrDrop(moment, table, scan.from !== undefined);
-  return { ok: true, value: { index, rows: scan.rows, next: scan.from === undefined ? null : cursorOf(scan.from) } };
+  } while (!isFull(scan));
+  keepOrDrop(moment, table, { isLater: after !== "", hasMore: scan.from !== undefined });
+  const next = scan.from === undefined ? null : `${moment.at}~${positionOf(scan.from)}`;
+  return { ok: true, value: { index: moment.at, rows: scan.rows, next } };
 }
 
 function viewAt({ past, at }: Moment, table: Table): View {
@@ -199,9 +190,10 @@ function viewAt({ past, at }: Moment, table: Table): View {
 }
 
 /** Reads of a single page must not push out the views of long exports. */
-function keepOrDrop(moment: Moment, table: Table, hasMore: boolean): void {
+function keepOrDrop(moment: Moment, table: Table, { isLater, hasMore }: { isLater: boolean; hasMore: boolean }): void {
   const view = viewAt(moment, table);
   view.isNeeded ||= hasMore;
+  view.isContinued ||= isLater;
   if (!view.isNeeded) moment.past.views.delete(view);
 }
 
@@ -241,17 +233,24 @@ function addRow({ conditions, rows }: Scan, { columns, text }: Printed): void {
   if (conditions.every((holds) => holds(row))) rows.push(row);
 }
 
+/** A cursor has the index of its listing, and the position of the next row. */
+export const cursorForm: RegExp = /^(\d{1,15}~[\w.-]*)?$/;
+
+/** Undefined for a first page. */
+export function indexOfCursor(cursor: string | undefined): number | undefined {
+  return cursor ? Number.parseInt(cursor, 10) : undefined;
+}
+
 /** A cursor has to fit into an address. That of a longer key has the key's beginning, and the hash of all of it. */
 const cursorBytesMax = 3000;
 
-function cursorOf(from: string): string {
+function positionOf(from: string): string {
   const start = Buffer.from(from.slice(0, cursorBytesMax), "latin1").toString("base64url");
   return from.length <= cursorBytesMax ? start : `${start}.${hash("sha256", from)}`;
 }
 
-/** If the row of a long cursor is gone, the rows that begin like it come again. */
-function* startOf(rowsFrom: RowsFrom, cursor: string): Stages<string> {
-  const [start = "", whole] = cursor.split(".");
+function* startOf(rowsFrom: RowsFrom, position: string): Stages<string> {
+  const [start = "", whole] = position.split(".");
   const from = Buffer.from(start, "base64url").toString("latin1");
   if (whole === undefined) return from;
   for (let next = from; ; yield) {

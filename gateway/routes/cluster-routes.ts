@@ -35,6 +35,9 @@ type Own = {
   readonly floods: boolean;
   readonly commitIndex: () => number;
   readonly behind: () => number;
+  readonly doubt: () => string | undefined;
+  /** From the newest configuration in its log; "" if the cluster accepts commands. */
+  readonly readOnly: () => string;
 };
 
 export type NodeView = {
@@ -104,6 +107,14 @@ const clusterSchema = z.object({
       floods: z.boolean().describe("This caller may start a flood."),
       commitIndex: z.int().describe("The highest index that it knows to be committed."),
       behind: z.int().describe("The committed entries that its copy lacks; 0 while it keeps up."),
+      doubt: z
+        .string()
+        .nullable()
+        .describe("Why it does not know how far the log goes, such as: reaches 0 of 4 validators."),
+      readOnly: z
+        .string()
+        .nullable()
+        .describe("Why the admins have made the cluster read-only, as far as its log shows."),
     })
     .describe("The gateway that answers."),
   nodes: z.array(
@@ -159,7 +170,7 @@ export function clusterRoutes(parts: Parts, own: Own): readonly Route[] {
 }
 
 function gatewayView(
-  { client, signs, floods, commitIndex, behind }: Own,
+  { client, signs, floods, commitIndex, behind, doubt, readOnly }: Own,
   scopes: Scopes,
 ): z.output<typeof clusterSchema>["gateway"] {
   const demo = signs && hasKind(scopes, ["demo"]);
@@ -170,6 +181,8 @@ function gatewayView(
     floods: demo && floods,
     commitIndex: commitIndex(),
     behind: behind(),
+    doubt: doubt() ?? null,
+    readOnly: readOnly() || null,
   };
 }
 

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import type { JunoClient } from "../../client/client.ts";
 import { type FloodReport, floodCommand, floodCountMax, runFlood } from "../../client/flood.ts";
+import type { Caller } from "../callers/callers.ts";
 import { problem } from "../http/problems.ts";
 import { eventText, type Route, route } from "../http/route.ts";
 
@@ -27,7 +28,7 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       scope: ["demo"],
       summary: `Sends many commands, each ${floodCommand}, and reports the rate`,
       about:
-        "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller disconnects. For measurements and demonstrations only: it needs flood = true in [gateway].",
+        "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller disconnects. Each command counts against the caller's rate when it is sent. For measurements and demonstrations only: it needs flood = true in [gateway].",
       body: {
         about: "`batched` sends them in few messages, otherwise each has its own.",
         schema: z.object({ count: z.int().min(1).max(floodCountMax), batched: z.boolean().default(true) }),
@@ -41,19 +42,26 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       },
       handle: async ({ body, signal, caller }) => {
         if (refusal !== undefined) return problem("off", refusal);
-        caller.spend(body.count - 1, true);
-        return { status: 200, type: "text/event-stream", content: progressOf(client, body, signal) };
+        return { status: 200, type: "text/event-stream", content: progressOf(client, caller, body, signal) };
       },
     }),
   ];
 }
 
-async function* progressOf(client: JunoClient, request: FloodRequest, signal: AbortSignal): AsyncGenerator<string> {
+async function* progressOf(
+  client: JunoClient,
+  caller: Caller,
+  request: FloodRequest,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
   let done = 0;
   let end: { readonly report: FloodReport } | { readonly reason: string } | undefined;
-  const over = runFlood(client, request, signal, (count) => {
+  const onProgress = (count: number): void => {
     done = count;
-  }).then(
+  };
+  // A caller that stops its flood does not pay for the commands that were never sent.
+  const onSend = (): void => void caller.spend(1, true);
+  const over = runFlood(client, request, signal, onProgress, onSend).then(
     (report) => {
       end = { report };
     },

@@ -2,14 +2,17 @@
 import { z } from "zod";
 import { memberRoles, namedMembersOf } from "../../sdk/named-members.ts";
 import { json, type Route, route } from "../http/route.ts";
+import { staleParameter } from "../http/schemas.ts";
 import type { Replica } from "../replica/replica.ts";
 
 const memberSchema = z.object({
   role: z.enum(memberRoles),
   id: z.int(),
   name: z.string(),
-  principal: z.string().describe('Its current key, as "key:HASH".'),
+  principal: z.string().describe('What its name stands for, as "key:HASH". Only a stolen key changes it.'),
+  key: z.string().describe('Its present key, as "key:HASH". It signs for `principal`.'),
   former: z.array(z.string()).describe("Its keys that were replaced."),
+  publicKeys: z.array(z.string()).describe("Those of `former` and `key`, in hex. They are not principals."),
 });
 
 export function memberRoutes({ newest }: Pick<Replica, "newest">): readonly Route[] {
@@ -20,6 +23,7 @@ export function memberRoutes({ newest }: Pick<Replica, "newest">): readonly Rout
       path: "/v1/members",
       scope: ["read"],
       summary: "The members in force, by name and principal",
+      query: { stale: staleParameter() },
       answers: {
         200: {
           about: "Those of the change at `index`.",

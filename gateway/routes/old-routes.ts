@@ -32,7 +32,9 @@ const sending = { method: "POST", headers: { "Idempotency-Key": "As for /v1/comm
 
 const submitted = z.object({ status: z.enum(["Success", "Failure"]), cmdid: z.string(), message: z.string() });
 const polled = z.object({
-  status: z.enum(["ACCEPTED", "PENDING", "ERROR"]),
+  status: z
+    .enum(["ACCEPTED", "PENDING", "ERROR"])
+    .describe("ACCEPTED: in the log, perhaps refused. PENDING: poll again. ERROR: unknown; it may have taken effect."),
   cmdid: z.string(),
   logidx: z.int(),
   message: z.string(),
@@ -140,7 +142,7 @@ function commandOf(payload: z.output<typeof anyPayload>): string {
 }
 
 async function sendBatch(sender: Sender, texts: readonly string[], call: Call): Promise<Submitted> {
-  const advice = adviceOf(sending);
+  const advice = adviceOf({ ...sending, path: "/api/juno/v1/cmd/batch" });
   const warned = new Set<string>();
   const given: string[] = [];
   for await (const text of inSlices(texts)) {

@@ -4,11 +4,11 @@
  * Rule  of the envelopes that come with one key, only the first is passed on, until it is certain that it can never take effect
  */
 
+import { base64 } from "@scure/base";
 import { z } from "zod";
 import type { Agreement } from "../../client/core/matching.ts";
 import { errorOf, TooOldToTell } from "../../client/job.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { base64Of } from "../../sdk/base64.ts";
 import type { Pending, Result } from "../../sdk/types.ts";
 import { validatorsMax } from "../../wire/limits.ts";
 import { sameBytes } from "../../wire/types.ts";
@@ -33,7 +33,7 @@ import {
 } from "../http/command-answers.ts";
 import { problem } from "../http/problems.ts";
 import { type Answer, type Call, json, type Route, route } from "../http/route.ts";
-import { base64, receiptParameter, waitParameter } from "../http/schemas.ts";
+import { base64 as base64Schema, receiptParameter, waitParameter } from "../http/schemas.ts";
 import { keyCharactersMax, waitDefault } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
@@ -45,10 +45,10 @@ type Parts = Pick<Commands, "keys" | "searchLog" | "cluster"> & {
   readonly prove: ProveResult;
 };
 
-/** The key is not the header: the SDK of version 0.2 sends one Idempotency-Key with all commands of a batch. */
+/** The key is in the body, since that of a batch's command has characters that a header cannot carry. */
 const bodySchema = z.object({
-  signed: base64.describe("The command's envelope."),
-  greetings: z.array(base64).max(validatorsMax).describe("The client's HELLO to each validator."),
+  signed: base64Schema.describe("The command's envelope."),
+  greetings: z.array(base64Schema).max(validatorsMax).describe("The client's HELLO to each validator."),
   key: z
     .string()
     .min(1)
@@ -95,7 +95,7 @@ async function answerOf(
   if (lack !== undefined) return problem("no-scope", lack, { effect: "unknown" });
   const key =
     body.key === undefined
-      ? keyOf(client, base64Of(sha256(envelope)))
+      ? keyOf(client, base64.encode(sha256(envelope)))
       : ownKeyOf(parts, caller, keyOf(client, body.key), payload);
   const ending = passOnce(parts, key, { ...command.value, isExclusive: body.exclusive === true }).then(async (end) => {
     if (end !== undefined) onIndexes([("ok" in end ? end : end.result)?.index]);
@@ -125,14 +125,14 @@ type Given = SignedCommand & { readonly isExclusive: boolean };
 
 /** Notes the first envelope of a key, and the first key of that envelope. Undefined if the envelope may be passed on. */
 function noteEnvelope({ keys }: Parts, key: string, { client, envelope, isExclusive }: Given): Failure | undefined {
-  const ofEnvelope = keyOf(client, base64Of(sha256(envelope)));
+  const ofEnvelope = keyOf(client, base64.encode(sha256(envelope)));
   const owner = readNote(keys, ofEnvelope, "key");
   if (isExclusive && owner !== undefined && owner !== key)
     return notSent("key-reused", "another program has signed the same command under the same number; send it again");
   const isNoted =
     hasRoom(keys) &&
     (owner !== undefined || writeNote(keys, ofEnvelope, "key", key)) &&
-    writeNote(keys, key, "signed", base64Of(envelope));
+    writeNote(keys, key, "signed", base64.encode(envelope));
   // The same bytes may have reached the validators by another way.
   return isNoted ? undefined : { ...noRoom, effect: "unknown" };
 }
@@ -140,7 +140,7 @@ function noteEnvelope({ keys }: Parts, key: string, { client, envelope, isExclus
 /** Goes on if the caller stops waiting, so that the validators' answers are stored. Undefined if they give none. */
 async function passOnce(parts: Parts, key: string, given: Given): Promise<Result | Failure | undefined> {
   const { keys, cluster } = parts;
-  const own = base64Of(given.envelope);
+  const own = base64.encode(given.envelope);
   const first = readNote(keys, key, "signed") || undefined;
   const refusal = first === undefined ? noteEnvelope(parts, key, given) : undefined;
   if (refusal !== undefined) return refusal;
@@ -175,7 +175,7 @@ async function pass(parts: Parts, key: string, command: SignedCommand): Promise<
   const agreed = await relayCommand(relayedClients, command);
   if (agreed === undefined) return undefined;
   if (agreed === "busy") return undecided("busy", "too many signed commands are under way");
-  const answers = agreed.answers.map(base64Of);
+  const answers = agreed.answers.map(base64.encode);
   if (agreed.refusal !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
   const result = { ...(await resultOf(command.client, agreed)), answers };
   writeNote(keys, key, "result", await jsonOfResult(result));

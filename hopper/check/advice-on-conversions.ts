@@ -39,7 +39,7 @@ const missingNames: ReadonlyMap<string, string> = new Map([
   ["months", "months differ in length: use `addMonths(time, n)`"],
   ["years", "years differ in length: use `addMonths(time, 12 * n)`"],
   ["sum", "add up with a loop: `for x in xs, sum = 0 { sum + x }`"],
-  ["pow", "multiply in a loop, and round each product: docs/hopper/finance.md has `power`"],
+  ["pow", "multiply in a loop, and round each product: docs/hopper/std.md has `power`"],
   ["balance", "a balance of std/money is `get money.purse[unit, account].amount or 0`"],
   ["before", "only an `invariant` knows `before(e)`"],
 ]);

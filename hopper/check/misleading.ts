@@ -7,10 +7,6 @@ import type { Diagnostic } from "./report.ts";
 
 const codes = ["indentation", "long-default", "field-order"] as const;
 
-/** Follows a warning. */
-export const misleadingNotice =
-  "new clusters refuse this module, since rules 6 refuse this spelling; follow the hint, or create the cluster with `juno init --rules 5`";
-
 export function misleading(code: (typeof codes)[number], span: Span, message: string, hint: string): Diagnostic {
   return { code, message, span, hint, related: [] };
 }

@@ -32,21 +32,17 @@ function columnBytes({ tables }: CoreModule): Uint8Array {
 }
 
 /**
- * The hashes that rules 3 give these modules, by their own hashes; only those that differ. Each module has to follow its imports. Programs
- * of earlier releases know modules by these hashes.
+ * The hashes that rules 3 give these modules, by their own hashes; only those that differ. Each module has to follow its imports. The
+ * sources of users may pin imports by these hashes.
  */
 export function hashesOfRules3(modules: Iterable<CheckedModule>): ReadonlyMap<string, string> {
   const older = new Map<string, string>();
   for (const module of modules) {
-    const former = formerHashes.get(module) ?? hashOfRules3(module, older);
-    formerHashes.set(module, former);
+    const former = hashOfRules3(module, older);
     if (former !== module.hash) older.set(module.hash, former);
   }
   return older;
 }
-
-/** Any client can ask a node for these hashes, which must not make it hash all modules each time. */
-const formerHashes = new WeakMap<CheckedModule, string>();
 
 function hashOfRules3({ hash, codeHash, bytes, core }: CheckedModule, older: ReadonlyMap<string, string>): string {
   if (!core.imports.some((one) => older.has(one))) return codeHash;

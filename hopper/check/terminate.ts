@@ -2,6 +2,9 @@
  * Checks that a `fn` terminates: in every call of itself, one argument gets smaller. Smaller are the parts that a match takes out of a
  * value, the items of a loop, fields, and a Nat minus a positive number (which faults below 0). Functions that may loop are `rec fn`, and
  * no `fn` may refer to one.
+ *
+ * Stored functions cannot tie a loop either: a type that contains itself contains no functions, and a function value
+ * captures only Data that was made before it, and reads no table.
  */
 import { checkerRules } from "../core/checker-rules.ts";
 import { childrenOf } from "../core/children.ts";

@@ -8,6 +8,7 @@ import { noFacts } from "../core/normal.ts";
 import type { Span } from "../core/term.ts";
 import { type DataType, partsOf, resolve, sameData, showType, type Type, type TypeParam, wrong } from "../core/type.ts";
 import { isValue } from "../core/value.ts";
+import { renewsStandard } from "../ir/standard-versions.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { namesFrom } from "./named.ts";
 import type { Diagnostic } from "./report.ts";
@@ -86,7 +87,9 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
         report("upgrade-private", `${made.name} was private, and is no more`);
     }
   }
-  return found;
+  // The newest version of a standard module may drop what was unsafe.
+  const mayDrop = next.rules >= 7 && renewsStandard(old, next, next.rules);
+  return mayDrop ? found.filter(({ code }) => code !== "upgrade-export") : found;
 }
 
 type Report = (code: string, message: string, hint?: string, span?: Span) => void;

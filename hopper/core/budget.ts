@@ -21,7 +21,7 @@ export type Budget = {
 
 /**
  * Rules 1 and 2. A module of 500 lines needs a few percent of the steps. `letters` is about the length of the platform's longest string, and
- * `walk` about what the stack of versions 0.1 and 0.2 held; such walks need the stack of pools/thread-memory.ts.
+ * `walk` about what the logs of rules 1 and 2 can need; such walks need the stack of pools/thread-memory.ts.
  */
 const loose: Budget = { steps: 5_000_000, letters: 500_000_000, depth: 8000, walk: 16_000, isTight: false };
 

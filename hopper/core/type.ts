@@ -184,7 +184,7 @@ function kindAt(type: Type, depth: number): Kind {
 
 /** Computes the least `base` and `carries` of types that may refer to each other. */
 export function settleKinds(types: readonly DataType[]): void {
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (const data of types) {
       for (const { fields } of data.constructors) extraStep(8 * (data.params.length + 1) * (2 * fields.length + 1));

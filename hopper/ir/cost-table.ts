@@ -1,7 +1,10 @@
 /**
  * The costs of rules 1 (rules.ts) in gas: whole numbers, about 5 ns each on the machine where they were measured. The table's hash is part
- * of every state, which reveals a node with another table (docs/decisions/0016). This table never changes: new costs are a new table, for
+ * of every state, which reveals a node with another table. This table never changes: new costs are a new table, for
  * new rules. Sizes are bytes of the canonical form; limbs are 64 bits of |x|.
+ *
+ * Prices follow processor time: `juno bench gas` measures each entry, and one far above the median is underpriced. The
+ * hash does not cover how the program applies the table.
  */
 export const costTable = {
   /** For a literal, a variable, a field or a `let`. */
@@ -93,7 +96,7 @@ export type Bounds = {
   readonly writtenBytes: number;
 };
 
-/** Rules 1 and 2. Versions 0.1 and 0.2 ran out of stack with keys of this depth, so no ledger has an outcome beyond it. */
+/** Rules 1 and 2. No stored log has an outcome for a deeper key. */
 export const looseBounds: Bounds = {
   keyNesting: 30_000,
   usedRows: Number.POSITIVE_INFINITY,
@@ -139,4 +142,39 @@ export const sizeCharges = {
   freeRowBytes: 4096,
   /** The result of a query is free up to this weight, and beyond it costs as much as that of a command. */
   freeAnswerBytes: 1024,
+} as const;
+
+/** From rules 7 on, for what a command decodes: its arguments, and the rows and keys that it finds. */
+export const decodingCharges = {
+  /** Arguments and expectations are free up to this gas, which covers those of a payment or a posting. */
+  freeInputGas: 512,
+  /** For each expectation, in addition to its unit and account. */
+  expectation: 40,
+  /** The parts of a row or a key that are free. */
+  freeRowParts: 12,
+  /** A number beyond 53 bits and a function each count as so many parts. */
+  longNumberParts: 3,
+  functionParts: 8,
+  /** The first use of a row pays one gas for so many bytes between `smallBytes` and `freeRowBytes`. */
+  rowBytesPerGas: 8,
+  /** A unit and an account may have so many parts together. Each further one costs a gas for each row that they are compared with. */
+  freeComparedParts: 16,
+  /** Up to this number of such comparisons, parts are not counted, which would slow every payment. */
+  freeComparisons: 8,
+} as const;
+
+/** From rules 7 on, for printing a call's outcome: its result, its events, and the keys and both values of its changed rows. */
+export const outcomeCharges = {
+  /** Free are this much gas, and one for each `usedGasPerFree` that the call has used. That covers a payment or a posting. */
+  freeOutcomeGas: 256,
+  usedGasPerFree: 3,
+  shownPart: 4,
+  /** For names, texts and hex digits. Names weigh nothing, and each value repeats them. */
+  shownLettersPerGas: 4,
+  /** For each letter of a text that may need escapes, since it is not all printable ASCII. */
+  escapedLetter: 3,
+  /** An outcome cuts longer texts. */
+  textLettersMax: 100_000,
+  /** For each limb of a number beyond 53 bits, in addition to the square of its limbs. */
+  shownLimb: 16,
 } as const;

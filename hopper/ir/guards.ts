@@ -1,5 +1,5 @@
 /**
- * Guards say where a value holds assets and evidence, and which values their types name (docs/hopper/guards.md). They are derived from
+ * Guards say where a value holds assets and evidence, and which values their types name. They are derived from
  * declared types alone, never from what the checker has inferred or learned. Only modules compiled under rules 3 or later have them.
  */
 import type { Value } from "../run/value.ts";

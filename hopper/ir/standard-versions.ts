@@ -71,27 +71,62 @@ const sinceRules4: ReadonlyMap<string, string> = new Map([
   ["std/deal", "88aa76a4acfab203d9d2f0bbe23bf73dfb198bc2c11786ec816574a2709b54e0"],
 ]);
 
-/** The versions of 0.5. Their hashes cover the names of key columns, so nodes of 0.4 compute the same ones. */
+/** The versions of 0.5. Their hashes cover the names of key columns, so listing them here changes no hash under older rules. */
 const sinceRules5: ReadonlyMap<string, string> = new Map([
   ["std/books", "48053302f04e8f48e5962e07904ee1413a2f6fd2d9a556d7f262ca05c440d345"],
 ]);
+
+/** The versions of 0.14, without `sealOf` and `cash`. Their hashes cover the names of key columns too. */
+const sinceRules7: ReadonlyMap<string, string> = new Map([
+  ["std/note", "cb54e6eea30dbae85bc652c5e53f2df694128b1bb5ad25895391e60044962cd4"],
+  ["std/money/note", "a87324aec57f1f12ce40f90e4e809b43029c0ef0c51630ac893e7b7168021afe"],
+]);
+
+const laterVersions = [
+  { since: 7, hashes: sinceRules7 },
+  { since: 5, hashes: sinceRules5 },
+  { since: 4, hashes: sinceRules4 },
+] as const;
 
 type Version = Pick<IrModule, "path" | "hash">;
 
 /** The newest first; undefined if the path is not that of a standard module. */
 function versionsOf(path: string, rules: number): readonly string[] | undefined {
-  const newer = [rules >= 5 && sinceRules5.get(path), rules >= 4 && sinceRules4.get(path)].flatMap((one) => one || []);
+  const newer = laterVersions.filter(({ since }) => rules >= since).flatMap(({ hashes }) => hashes.get(path) ?? []);
   return newer.length === 0 ? versions.get(path) : [...newer, ...(versions.get(path) ?? [])];
 }
 
 /** True for a standard module of any release. */
 export function isStandard({ path, hash }: Version): boolean {
-  return versionsOf(path, 5)?.includes(hash) === true;
+  return versionsOf(path, Number.POSITIVE_INFINITY)?.includes(hash) === true;
 }
 
-/** True for other code under the path of a standard module. */
+/** Before rules 7: true for other code under the path of a standard module. */
 export function imitatesStandard({ path, hash }: Version, rules: number): boolean {
   return versionsOf(path, rules)?.includes(hash) === false;
+}
+
+/** From rules 7 on, a path below std/ begins with the newest standard module. So nobody can take the path of a future one either. */
+export function mayBeginPath({ path, hash }: Version, rules: number): boolean {
+  return rules < 7 || !path.startsWith("std/") || versionsOf(path, rules)?.[0] === hash;
+}
+
+/** The first rules that know this program's version of a standard module; 1 if all do. */
+export function rulesOfStandard(path: string): number {
+  return laterVersions.find(({ hashes }) => hashes.has(path))?.since ?? 1;
+}
+
+/** The modules whose oldest version lets one user harm another (docs/hopper/rules.md). */
+const onceFaulty: ReadonlySet<string> = new Set(
+  ["account", "auction", "books", "escrow", "lease", "multisig", "note"].map((name) => `std/${name}`),
+);
+
+export function hasFaultyVersion(path: string): boolean {
+  return onceFaulty.has(path);
+}
+
+export function isFaulty({ path, hash }: Version): boolean {
+  return hasFaultyVersion(path) && versionsOf(path, Number.POSITIVE_INFINITY)?.at(-1) === hash;
 }
 
 /** True for an earlier version of a standard module, from rules 3 on. */

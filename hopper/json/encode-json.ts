@@ -12,7 +12,7 @@ import { canonical } from "../run/primitives/integer.ts";
 import { cutAfter } from "../run/print/show.ts";
 import { principal } from "../run/value.ts";
 import { type Field, fieldsOf, type ModuleInterface, type NamedShapes } from "./interface.ts";
-import { type NamedMember, principalNamed } from "./member-names.ts";
+import { type NamedMember, principalNamed, whyKeyIsDead } from "./member-names.ts";
 import { fractionLettersMax, otherReadingOf, readFraction, readInteger, readTime } from "./scalars.ts";
 
 /** Bytes are strings of characters below 256. A reason begins with the place of the mistake. */
@@ -22,6 +22,8 @@ export type Encoded<T> = { readonly ok: true; readonly value: T } | { readonly o
 type Walk = {
   readonly shapes: NamedShapes;
   readonly members: Members;
+  /** A call must name no key that nobody holds. A read may. */
+  readonly isCall?: boolean;
   readonly place: (string | number)[];
   room: number;
 };
@@ -46,7 +48,7 @@ export function encodeArguments(
 ): Encoded<readonly string[]> {
   const params = module.commands.find(({ name }) => name === command)?.params;
   if (params !== undefined)
-    return walking({ shapes: module.shapes, members }, "args", argumentsBytesMax, (walk) =>
+    return walking({ shapes: module.shapes, members, isCall: true }, "args", argumentsBytesMax, (walk) =>
       writeFields(walk, args, params),
     );
   const reason = `command: ${module.path} has no command ${JSON.stringify(command)}; it has ${namesOf(module.commands)}`;
@@ -65,12 +67,12 @@ export function encodeJson(
 }
 
 function walking<T>(
-  { shapes, members }: Pick<Walk, "shapes" | "members">,
+  { shapes, members, isCall = false }: Pick<Walk, "shapes" | "members" | "isCall">,
   name: string,
   room: number,
   act: (walk: Walk) => T,
 ): Encoded<T> {
-  const walk: Walk = { shapes, members, place: [name], room };
+  const walk: Walk = { shapes, members, isCall, place: [name], room };
   try {
     return { ok: true, value: act(walk) };
   } catch (error) {
@@ -242,6 +244,8 @@ function writePrincipal(walk: Walk, json: unknown): string {
     return writePrincipal(walk, named.value);
   }
   const key = writeHex(json, /^key:([\da-fA-F]{64})$/);
+  const dead = key !== undefined && walk.isCall ? whyKeyIsDead(walk.members, String(json).slice(4)) : undefined;
+  if (dead !== undefined) throw new Mismatch(dead);
   if (key !== undefined) return arrayOf([head(major.whole, principal.key), key]);
   const form = isObject(json) ? json.$ : undefined;
   if (form !== "atLeast" && form !== "role" && form !== "module")

@@ -3,7 +3,7 @@ import type { CoreModule } from "../core/module.ts";
 import type { IrModule, NamedShape, Shape } from "../ir/ir.ts";
 import { standardColumns } from "../ir/standard-versions.ts";
 
-/** A value of Hopper in its JSON form (docs/clients/values.md). Numbers are strings, so that they stay exact. */
+/** A value of Hopper in its JSON form (docs/clients/javascript.md). Numbers are strings, so that they stay exact. */
 export type JsonValue = string | boolean | readonly JsonValue[] | JsonFields;
 export type JsonFields = { readonly [name: string]: JsonValue };
 

@@ -3,7 +3,7 @@
  *
  *     principalNamed(members, "north-gateway");            // { ok: true, value: "key:4173…" }
  *     resolveNames(members, "main(@north-gateway)");       // { ok: true, value: 'main(key("4173…"))' }
- *     nameOfPrincipal(members, "key:4173…");               // { name: "north-gateway", isFormer: false }
+ *     nameOfPrincipal(members, "key:4173…");               // { name: "north-gateway" }
  *
  * The clients `north-client` and `north-gateway`, which `juno found` makes, form the organisation `north`. Either signs for it.
  */
@@ -15,12 +15,17 @@ import { principalNotation } from "./readable.ts";
 export type NamedMember = {
   readonly role: string;
   readonly name: string;
+  /** Its first key since its last theft. */
   readonly principal: string;
+  /** The present key, which signs for `principal`. */
+  readonly key?: string;
   readonly former: readonly string[];
+  /** Of all its keys, in hex. */
+  readonly publicKeys?: readonly string[];
 };
 
-/** `isFormer`: it has a key that the member has replaced, and that may have been stolen. */
-export type Naming = { readonly name: string; readonly isFormer: boolean };
+/** With `other`, it has a key of the member for which the name does not stand. A former one may have been stolen. */
+export type Naming = { readonly name: string; readonly other?: "former key" | "present key" };
 
 const listedMax = 20;
 const partOfOrganisation = /^(.+)-(?:client|gateway)$/;
@@ -45,7 +50,7 @@ export function anyOf(keys: readonly string[]): JsonValue {
   return distinct.length === 1 ? distinct.join() : { $: "atLeast", 0: "1", 1: distinct };
 }
 
-/** The present keys that sign for a member or an organisation. An organisation takes the name of its validator. */
+/** The keys that stand for a member or an organisation. An organisation takes the name of its validator. */
 export function keysNamed(members: readonly NamedMember[], name: string): Encoded<readonly string[]> {
   const clients = clientsOf(members, name);
   const found = clients.length > 0 ? clients : members.filter((one) => one.name === name);
@@ -66,16 +71,19 @@ export function principalNamed(members: readonly NamedMember[], name: string): E
 /** Undefined unless it is a member's key, or an organisation's principal. */
 export function nameOfPrincipal(members: readonly NamedMember[], principal: JsonValue): Naming | undefined {
   if (typeof principal === "string") {
-    const member = members.find((one) => one.principal === principal || one.former.includes(principal));
+    const member = members.find((one) => [one.principal, one.key, ...one.former].includes(principal));
     if (member === undefined || clientsOf(members, member.name).length > 0) return undefined;
-    return { name: member.name, isFormer: member.principal !== principal };
+    const { name } = member;
+    if (member.principal === principal) return { name };
+    return { name, other: member.key === principal ? "present key" : "former key" };
   }
   const keys = keysOfAnyOne(principal);
   const [one, other] = keys?.length === 2 ? keys.map((key) => nameOfPrincipal(members, key)) : [];
   if (one === undefined || other === undefined || one.name === other.name) return undefined;
   const name = organisationOf(members, one.name);
   if (name === undefined || name !== organisationOf(members, other.name)) return undefined;
-  return { name, isFormer: one.isFormer || other.isFormer };
+  const note = one.other === "former key" ? one.other : (other.other ?? one.other);
+  return note === undefined ? { name } : { name, other: note };
 }
 
 /** The reverse of `anyOf`, for two keys or more. The same keys in another order are another principal. */
@@ -91,7 +99,7 @@ export function keysOfAnyOne(principal: JsonValue): readonly string[] | undefine
 export function namesFor(members: readonly NamedMember[]): (principal: JsonValue) => string | undefined {
   return (principal) => {
     const naming = nameOfPrincipal(members, principal);
-    return naming && `@${naming.name}${naming.isFormer ? " (former key)" : ""}`;
+    return naming && `@${naming.name}${naming.other ? ` (${naming.other})` : ""}`;
   };
 }
 
@@ -134,12 +142,12 @@ export function hasName(members: readonly NamedMember[], principal: JsonValue, n
   return nameOfPrincipal(members, principal)?.name === name;
 }
 
-/** A read by name misses the rows that were stored under a key that has since been replaced. */
+/** A read by name misses the rows under an earlier principal: that of a stolen key, or of a rotation before rules 7. */
 export function warningsOfReplacedKeys(members: readonly NamedMember[], names: readonly string[]): readonly string[] {
   return [...new Set(names)].flatMap((name) => {
     const present = keysNamed(members, name);
     const holders = present.ok ? members.filter((one) => present.value.includes(one.principal)) : [];
-    if (holders.every((one) => one.former.length === 0)) return [];
+    if (holders.every((one) => (one.former[0] ?? one.principal) === one.principal)) return [];
     const first = principalNotation(anyOf(holders.map((one) => one.former[0] ?? one.principal)));
     return `@${name} has replaced a key, and the name does not find rows under former keys; its first principal was ${first}`;
   });
@@ -161,11 +169,41 @@ export function namesInJson(json: unknown): readonly string[] {
   return [...JSON.stringify(json).matchAll(/"@([A-Za-z\d][\w.-]*)"/g)].flatMap(([, name]) => name ?? []);
 }
 
-/** A warning for each `key("north")` that names a member: that is the hash of the name, and not the member's key. Also for replaced keys. */
+/** For a query, which may look for rows under any key. */
 export function warningsOfNames(members: readonly NamedMember[], text: string): readonly string[] {
-  const written = new Set([...text.matchAll(keyTokens)].map(([, name]) => name));
-  return members
-    .filter(({ name }) => name !== "consortium" && written.has(name))
-    .map(({ name }) => `key("${name}") is not the key of the member ${name}; write @${name}`)
-    .concat(warningsOfReplacedKeys(members, namesUsedIn(text)));
+  const dead = deadKeyIn(members, text);
+  return [...(dead === undefined ? [] : [dead]), ...warningsOfReplacedKeys(members, namesUsedIn(text))];
+}
+
+/** Says why nobody can sign for the first such `key("…")` in Hopper's notation. Coins that are sent to one are lost. */
+export function deadKeyIn(members: readonly NamedMember[], text: string): string | undefined {
+  for (const [, written] of text.matchAll(keyTokens)) {
+    const why = written === undefined ? undefined : whyKeyIsDead(members, written);
+    if (why !== undefined) return why;
+  }
+  return undefined;
+}
+
+const ownersOfKeys = new WeakMap<readonly NamedMember[], ReadonlyMap<string, NamedMember>>();
+
+/** `written` is the argument of `key`. */
+export function whyKeyIsDead(members: readonly NamedMember[], written: string): string | undefined {
+  if (written === "consortium") return undefined;
+  const isHex = /^[\da-f]{64}$/i.test(written);
+  const name = isHex ? ownerOf(members, written.toLowerCase())?.name : written;
+  if (name === undefined) return undefined;
+  const meant = principalNamed(members, name);
+  const why = isHex ? "a principal is the hash of a public key, not the key" : "such names are for tests";
+  const instead = meant.ok
+    ? `${name} is ${principalNotation(meant.value)}, or in a call @${name}`
+    : "write the hash that juno contract who prints, or in a call @ and a member's name";
+  return `nobody can sign for key(${JSON.stringify(written.slice(0, 100))}): ${why}; ${instead}`;
+}
+
+function ownerOf(members: readonly NamedMember[], publicKey: string): NamedMember | undefined {
+  const owners =
+    ownersOfKeys.get(members) ??
+    new Map(members.flatMap((member) => (member.publicKeys ?? []).map((key) => [key, member])));
+  ownersOfKeys.set(members, owners);
+  return owners.get(publicKey);
 }

@@ -155,7 +155,8 @@ function misfit(): never {
   throw new Misfit();
 }
 
-function notationOf(json: JsonValue | undefined, shape: Shape | undefined, shapes: NamedShapes): string {
+/** A value in Hopper's notation. Throws if it does not fit its shape. */
+export function notationOf(json: JsonValue | undefined, shape: Shape | undefined, shapes: NamedShapes): string {
   if (json === undefined || shape === undefined) misfit();
   const items = (): readonly JsonValue[] => (Array.isArray(json) ? json : misfit());
   const text = (): string => (typeof json === "object" ? misfit() : String(json));

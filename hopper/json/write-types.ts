@@ -1,4 +1,4 @@
-/** Writes a module's interface as a constant of TypeScript, with the types of its values (sdk/contract.ts). It generates no logic. */
+/** Writes a module's interface as a constant of TypeScript, with the types of its values (sdk/contract.ts) and a function that builds calls. */
 import type { Shape } from "../ir/ir.ts";
 import { columnsOf } from "./columns.ts";
 import { type Field, fieldsOf, keyColumnsOf, type ModuleInterface } from "./interface.ts";
@@ -22,12 +22,13 @@ const scalarTypes = {
   Principal: "Juno.Principal",
 } as const;
 
-/** The constant has the last word of the module's path as its name, and is the default export too. */
+/** The constant has the last word of the module's path as its name, and is the default export too. The function adds `Call` to that name. */
 export function writeTypes(module: ModuleInterface): string {
   const { path, hash, shapes, commands, events, tables } = module;
   const taken = new Set(reserved);
   const constant = freeName(taken, path.slice(path.lastIndexOf("/") + 1));
   const names = shapes.map(({ name }) => freeName(taken, name));
+  const builder = freeName(taken, `${constant}Call`);
   const type = (shape: Shape): string => typeOf(shape, names);
   const record = (fields: readonly Field[], ...first: string[]): string => {
     const members = [
@@ -63,8 +64,21 @@ export function writeTypes(module: ModuleInterface): string {
     ...group("tables", rows),
     "};\n",
     `export const ${constant}: Juno.Contract<Types> = ${JSON.stringify(module)};\n`,
+    callBuilder(builder, path),
     `export default ${constant};\n`,
   ].join("\n");
+}
+
+/** It uses nothing of the package at run time, so a workload can import it from any folder. */
+function callBuilder(name: string, path: string): string {
+  return `/** Builds a call for \`send\`, \`sendAll\`, \`batch\`, \`signCall\` or a workload's \`next\`. */
+export function ${name}<Name extends keyof Types["commands"]>(
+  command: Name,
+  args: Types["commands"][Name]["args"],
+): { module: string; command: Name; args: Types["commands"][Name]["args"] } {
+  return { module: ${JSON.stringify(path)}, command, args };
+}
+`;
 }
 
 function group(name: string, members: readonly string[]): readonly string[] {

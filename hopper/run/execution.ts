@@ -4,8 +4,10 @@ import { type CostTable, limits, sizeCharges, surcharges } from "../ir/cost-tabl
 import type { IrModule } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
 import { Assets } from "./assets.ts";
+import type { Span } from "./codec/byte-strings.ts";
 import { bytesPerWeightMax, encodePrincipal, type WeigherOfAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
+import { exceedsGas } from "./decoding-gas.ts";
 import { fault } from "./fault.ts";
 import { hasSigned } from "./has-signed.ts";
 import type { Expectation } from "./moves.ts";
@@ -64,6 +66,8 @@ export type Circumstances = {
   readonly now: number;
   readonly gasLimit: number;
   readonly expect?: readonly Expectation[];
+  /** The gas for decoding the arguments and the expectations, which is spent first. Default: 0. */
+  readonly inputGas?: number;
 };
 
 /** Provided by a machine to everything that runs on it. */
@@ -165,8 +169,10 @@ export class Execution {
   }
 
   /** Faults only where `placeOf` would after decoding the row, since it differs between nodes which rows are decoded already. */
-  beforeDecoding(bytes: number): void {
-    this.within(bytes, bytesPerWeightMax * (sizeCharges.freeRowBytes + this.weightMax(this.costs.writeBytesPerGas)));
+  beforeDecoding(row: Span): void {
+    const weightMax = sizeCharges.freeRowBytes + this.weightMax(this.costs.writeBytesPerGas);
+    this.within(row.end - row.start, bytesPerWeightMax * weightMax);
+    if (exceedsGas(this.ground.rules, row, this.gasLeft)) this.spend(this.gasLeft + 1);
   }
 
   /** The weight that `visit` has counted. */

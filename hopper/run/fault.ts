@@ -34,6 +34,13 @@ export class Fault extends Error {
   }
 }
 
+/** Capturing a stack takes longer than a whole transfer, and no gas pays for it. Platforms without this setting ignore it. */
+const errors: { stackTraceLimit?: number | undefined } & ErrorConstructor = Error;
+
 export function fault(kind: FaultKind, name?: string): never {
-  throw new Fault(kind, name);
+  const limit = errors.stackTraceLimit;
+  errors.stackTraceLimit = 0;
+  const made = new Fault(kind, name);
+  errors.stackTraceLimit = limit;
+  throw made;
 }

@@ -1,6 +1,10 @@
 /**
  * Applies guards (ir/guards.ts) to arguments, results and rows: the second defence behind the checker. This file defines their meaning;
  * generate-guards.ts writes faster code for the common cases.
+ *
+ * Limits: lambdas and a function's tail calls to itself have no guards of their own, so an asset that is created there
+ * has no label until it reaches the next guard. Guards track the assets inside a `once` function, not the function
+ * itself.
  */
 import { limits } from "../ir/cost-table.ts";
 import {

@@ -1,8 +1,15 @@
 /**
  * The state of all contracts and its only transition: a command runs alone, and either succeeds completely or changes nothing.
  * The same commands in the same order give the same state, results and gas on every computer, with either evaluator.
+ *
+ * source -> syntax tree (check/reader/) -> typed core, whose hash names the module (check/) -> IR with costs (lower/)
+ * -> interpret.ts, which defines the meaning, or JavaScript (compiler/)
+ *
+ * Nothing here may use a clock, randomness, a locale, inexact arithmetic or the order of properties;
+ * test/hopper/run/README.md lists the hazards. Only faults of the language end a command. Any other error, such as a
+ * RangeError with less than about 700 KiB of stack, stops the node instead of giving another result.
  */
-import { limits } from "../ir/cost-table.ts";
+import { decodingCharges, limits } from "../ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../ir/ir.ts";
 import { defaultRules, type Rules } from "../ir/rules.ts";
 import { decodeBy, type Encoded, type Reader, readerOf } from "./codec/decode.ts";
@@ -18,12 +25,14 @@ import {
 } from "./execution.ts";
 import { Fault, type FaultKind, fault, faultNumbers } from "./fault.ts";
 import { interpret } from "./interpret.ts";
-import { checkExpectations, checkMoves } from "./moves.ts";
+import { checkExpectations, checkMoves, type Expectation } from "./moves.ts";
+import { spendOutcome } from "./outcome-gas.ts";
+import { gasOfComparedParts } from "./parts-gas.ts";
 import { charge, createUsage, type Usage } from "./quota.ts";
 import { eventWeigher, refuseUnstorable, spendResult } from "./steps.ts";
 import { type Home, homeOf } from "./tables/home.ts";
 import type { Change } from "./tables/journal.ts";
-import { createAppliedTable, createOwnTables, type OwnTables } from "./tables/own-tables.ts";
+import { createAppliedTable, createOwnTables, createPublishersTable, type OwnTables } from "./tables/own-tables.ts";
 import { Table } from "./tables/table.ts";
 import type { Upgrade } from "./upgrade.ts";
 import type { Data, Value } from "./value.ts";
@@ -52,6 +61,8 @@ export type Machine = {
   readonly usage: Usage;
   /** How far each validator has applied the log. It is among `tables` from rules 4 on. */
   readonly applied: Table;
+  /** Who has published each path. It is among `tables` from rules 7 on. */
+  readonly publishers: Table;
   /** The execution of the last command, for the next one to reuse; undefined while a command runs. */
   idle: Execution | undefined;
 };
@@ -83,7 +94,9 @@ export function createMachine(options: MachineOptions): Machine {
   const usage = createUsage(home);
   const applied = createAppliedTable(home);
   if (rules.number >= 4) for (const table of [usage.table, applied]) tables.set(table.id, table);
-  const machine = { sha256, evaluator, rules, lower, home, tables, own, usage, applied, idle: undefined };
+  const publishers = createPublishersTable(home);
+  if (rules.number >= 7) tables.set(publishers.id, publishers);
+  const machine = { sha256, evaluator, rules, lower, home, tables, own, usage, applied, publishers, idle: undefined };
   return { ...machine, modules, names: new Map(), upgrades: new Map() };
 }
 
@@ -96,6 +109,7 @@ export function changeRules(machine: Machine, rules: Rules): void {
   machine.rules = rules;
   if (rules.number >= 4)
     for (const table of [machine.usage.table, machine.applied]) machine.tables.set(table.id, table);
+  if (rules.number >= 7) machine.tables.set(machine.publishers.id, machine.publishers);
   machine.idle = undefined;
 }
 
@@ -119,7 +133,7 @@ export type Outcome = {
   readonly events: readonly Emitted[];
 };
 
-/** Runs a command of a module, named by path (its newest version) or by hash. */
+/** Runs a command of a module, named by path (its newest version) or by hash. It does not pay for a printed outcome. */
 export function execute(
   machine: Machine,
   module: string,
@@ -127,7 +141,7 @@ export function execute(
   args: readonly Value[],
   circumstances: Circumstances,
 ): Outcome {
-  return executeIn(machine, moduleNamed(machine, module), command, args, circumstances);
+  return executeIn(machine, moduleNamed(machine, module), command, args, circumstances, false);
 }
 
 function executeIn(
@@ -136,6 +150,7 @@ function executeIn(
   command: string,
   args: readonly Value[],
   circumstances: Circumstances,
+  paysForOutcome: boolean,
 ): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
     const linked = module ?? fault("Missing", "NoSuchModule");
@@ -150,6 +165,7 @@ function executeIn(
     execution.assets.refuseDropped();
     const size = spendResult(execution, value);
     refuseUnstorable(value, size, found.withFunctions, found.result, linked.ir.shapes);
+    if (paysForOutcome) spendOutcome(execution, found, linked.ir.shapes, value);
     return value;
   });
 }
@@ -179,7 +195,7 @@ export function commandOf({ ir }: Linked, command: string): IrCommand | undefine
   return undefined;
 }
 
-/** The same with the canonical bytes of each argument. */
+/** Runs a call of a ledger, which has the canonical bytes of each argument, and whose outcome is printed. */
 export function executeBytes(
   machine: Machine,
   module: string,
@@ -196,7 +212,7 @@ export function executeBytes(
       return fault("BadArgument");
     });
   }
-  return executeIn(machine, linked, command, values, circumstances);
+  return executeIn(machine, linked, command, values, circumstances, machine.rules.number >= 7);
 }
 
 function decodeArguments(linked: Linked, name: string, args: readonly Encoded[]): readonly Value[] | undefined {
@@ -242,15 +258,16 @@ export function attempt(
   mayWrite: boolean,
   act: (execution: Execution) => Value,
 ): Outcome {
-  const { expect } = circumstances;
+  const { expect, inputGas = 0 } = circumstances;
   const execution = machine.idle ?? new Execution(groundOf(machine), circumstances, mayWrite);
   machine.idle = undefined;
   execution.restart(circumstances, mayWrite);
   limitGeneration();
   const limit = execution.gasLeft;
   try {
+    if (inputGas > 0) execution.spend(inputGas);
     const value = act(execution);
-    spendPromises(execution, expect?.length ?? 0);
+    spendPromises(execution, expect ?? noExpectations);
     const changes = execution.journal.changes();
     for (const promised of execution.promises) checkMoves(promised, changes, machine.rules);
     if (expect !== undefined) checkExpectations(expect, changes, machine.rules);
@@ -281,16 +298,25 @@ function groundOf(machine: Machine): Ground {
   return { sha256, policies: own.policies, rules, renew: (module) => renew(machine, module) };
 }
 
+const noExpectations: readonly Expectation[] = [];
+
 /** Charges for comparing each `moves` and expectation with each change. */
-function spendPromises(execution: Execution, expectations: number): void {
-  const count = execution.promises.length + expectations;
+function spendPromises(execution: Execution, expectations: readonly Expectation[]): void {
+  const count = execution.promises.length + expectations.length;
   if (count === 0) return;
   const { rows, weight } = execution.journal.touched();
-  const held = (execution.promised + expectations) * rows;
+  const held = (execution.promised + expectations.length) * rows;
   const { movesRow, textBytesPerGas } = execution.costs;
   execution.spend(held * movesRow + count * Math.ceil(weight / textBytesPerGas));
   // Summing amounts is several times as fast as encoding.
   execution.visit(Math.floor((count * weight) / 8));
+  if (execution.ground.rules.number < 7 || held <= decodingCharges.freeComparisons) return;
+  for (const promised of execution.promises) {
+    for (const account of promised.accounts)
+      execution.spend(rows * gasOfComparedParts(execution, promised.unit, account));
+  }
+  for (const { unit = 0, account } of expectations)
+    execution.spend(rows * gasOfComparedParts(execution, unit, account));
 }
 
 export function run(

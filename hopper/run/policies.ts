@@ -53,7 +53,7 @@ export function policyWithin(policies: Table, who: Data, gas: number): WeighedPo
 /** For the bytes of a principal. It counts no item for more than `weight` does, and reads no further than it has to. */
 function weighsAtLeast({ bytes, start, end }: Span, least: number): boolean {
   let sum = 0;
-  for (let at = start; at < end && sum < least; ) {
+  for (let at = start; at < end && sum < least;) {
     const major = majorAt(bytes, at);
     const length = major === 2 || major === 3 ? lengthAt(bytes, at) : 0;
     // A tag (major type 6) belongs to the number that follows it.

@@ -2,7 +2,7 @@
 
 import type { IrModule } from "../ir/ir.ts";
 import { rebindsDeal } from "../ir/rebinds-deal.ts";
-import { imitatesStandard, isRenewable, renewsStandard } from "../ir/standard-versions.ts";
+import { imitatesStandard, isRenewable, mayBeginPath, renewsStandard } from "../ir/standard-versions.ts";
 import { consortium, hasClusterRole, hasNamedPublisher } from "./consortium.ts";
 import type { Circumstances, Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
@@ -129,7 +129,8 @@ function requirePermission(
   const before = machine.names.get(path);
   if (before === undefined) {
     if (!hasClusterRole(execution, "publisher")) fault("NotSigned", "NotPublisher");
-    if (number >= 3 && next !== undefined && imitatesStandard(next, number) && !hasNamedPublisher(execution))
+    if (next === undefined || number < 3) return;
+    if (!mayBeginPath(next, number) || (imitatesStandard(next, number) && !hasNamedPublisher(execution)))
       fault("NotSigned", "PathOfStandardModule");
     return;
   }

@@ -1,12 +1,13 @@
 /** Operations that both evaluators share: finding modules and tables, reading and writing rows, emitting events. */
 
-import { limits, sizeCharges, surcharges } from "../ir/cost-table.ts";
+import { limits, surcharges } from "../ir/cost-table.ts";
 import type { IrEvent, IrFunction, NamedShape, Ref, Shape } from "../ir/ir.ts";
 import { bytesOfHex, bytesPerWeightMax, encoderOf, type WeigherOfAll, weigherForAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
+import { gasOfRowBytes } from "./decoding-gas.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { gasOfStoredParts, spendDigits } from "./parts-gas.ts";
+import { gasOfSmallParts, gasOfStoredParts, spendDigits } from "./parts-gas.ts";
 import type { Row } from "./tables/row.ts";
 import type { Seen, Table } from "./tables/table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
@@ -54,10 +55,10 @@ export function placeOf(execution: Execution, seen: Seen, key: Value): Row {
   // The row may have to be decoded. The price must not depend on whether it was.
   const size = journal.usedBytes - before;
   execution.visit(size);
-  if (isFrom6 && size > sizeCharges.freeRowBytes)
-    execution.spend(Math.ceil((size - sizeCharges.freeRowBytes) / writeBytesPerGas));
-  execution.spend(gasOfStoredParts(execution, row.value ?? unit, size));
-  row.keyGas = gasOfStoredParts(execution, key, row.bytes.length);
+  execution.spend(gasOfRowBytes(execution.ground.rules, size));
+  execution.spend(gasOfSmallParts(execution, row.value ?? unit, size));
+  // Counting the parts of a small record would slow every payment.
+  row.keyGas = (seen.table.hasRecordKeys ? gasOfStoredParts : gasOfSmallParts)(execution, key, row.bytes.length);
   return row;
 }
 

@@ -1,9 +1,13 @@
 /** The state of one running test: it evaluates the test's expressions, makes its calls, and checks its invariants. */
+
 import type { IrCommand, Place, Ref } from "../ir/ir.ts";
 import type { StepOf } from "../ir/tests.ts";
+import { encode } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
+import { gasOfInput } from "./decoding-gas.ts";
 import type { Circumstances, Linked } from "./execution.ts";
-import { attempt, execute, type Machine, moduleNamed, type Outcome, run } from "./machine.ts";
+import { Fault } from "./fault.ts";
+import { attempt, executeBytes, type Machine, moduleNamed, type Outcome, run } from "./machine.ts";
 import { type Bytes, type Data, principal, type Value } from "./value.ts";
 
 export type TestRun = {
@@ -78,9 +82,21 @@ export function makeCall({ machine, tested, calls }: TestRun, { command: ref, ar
   const name = (ref.module === null ? tested : linked)?.ir.commands[ref.index]?.name;
   const command = linked?.ir.commands.find((one) => one.name === name);
   if (linked === undefined || command === undefined) throw new Unusable(`the version in force has no command ${name}`);
-  const called = { linked, command, given, outcome: execute(machine, linked.ir.hash, command.name, args, given) };
+  const encoded = encodeArguments(linked, command, args);
+  const inputGas = gasOfInput(machine.rules, encoded, [], given.gasLimit);
+  const outcome = executeBytes(machine, linked.ir.hash, command.name, encoded, { ...given, inputGas });
+  const called = { linked, command, given, outcome };
   calls.push(called);
   return called;
+}
+
+/** A call in a test costs as much as on a ledger, where its arguments are bytes. */
+function encodeArguments({ ir }: Linked, { params }: IrCommand, args: readonly Value[]): readonly string[] {
+  try {
+    return params.map(({ shape }, i) => encode(args[i] ?? 0, shape, ir.shapes));
+  } catch (error) {
+    throw error instanceof Fault ? new Unusable(`an argument here cannot be sent: ${error.fault}`) : error;
+  }
 }
 
 /** The time and signers of the last call that succeeded. */

@@ -2,6 +2,9 @@
  * Upgrades that migrate rows. If there are too many rows for one command, the tables are closed until further commands have migrated
  * the rest. Then all rows change at once, or none does if one of them faults. Each command takes bounded time, whatever the number of
  * rows.
+ *
+ * Open tables would let a fast writer keep an upgrade from ending. Anyone may continue one, since its authority has
+ * approved all of it with the first publication.
  */
 
 import { limits } from "../ir/cost-table.ts";

@@ -8,6 +8,8 @@ export type Name = { readonly name: string; readonly span: Span };
 
 export type Module = {
   readonly path: Name;
+  /** `module shop #"hash"`: the published version whose rows this one takes over. It is no part of the module's hash. */
+  readonly follows: Name | null;
   readonly authority: Expr | null;
   readonly uses: readonly Use[];
   readonly declarations: readonly Declaration[];

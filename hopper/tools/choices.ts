@@ -58,10 +58,10 @@ export function shrink(made: readonly number[], fails: (choices: Choices) => boo
     best = used;
     return true;
   };
-  for (let before: readonly number[] = []; before !== best && tries < triesMax; ) {
+  for (let before: readonly number[] = []; before !== best && tries < triesMax;) {
     before = best;
     for (let size = Math.min(8, best.length); size > 0; size = size >> 1) {
-      for (let at = 0; at + size <= best.length; ) {
+      for (let at = 0; at + size <= best.length;) {
         if (!attempt([...best.slice(0, at), ...best.slice(at + size)])) at++;
       }
     }

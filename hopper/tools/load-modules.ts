@@ -110,8 +110,7 @@ function readModule(
   const uses = new Map<string, LoadedModule>();
   const inRing = new Set<string>();
   let isWhole = true;
-  const parsed = parseModule(source.text);
-  for (const { path, hash } of parsed.tree.uses) {
+  for (const { path, hash } of parseModule(source.text).tree.uses) {
     const found = library.find(path.name, source);
     if (found === undefined) continue;
     if (library.known.get(found.file) === "loading") {
@@ -129,21 +128,17 @@ function readModule(
   const checkUnder = (rules: number): Checked =>
     checkModule(source.text, pathOf(source.text) ?? "", (path) => uses.get(path)?.module, rules);
   const checked = checkUnder(newestRules);
-  const misleading = checked.ok ? [] : checked.diagnostics.filter(isMisleading);
-  const loadedAs = (module: CheckedModule): LoadedModule => {
-    const warnings = [...misleading, ...layoutWarnings(source.text, parsed), ...findLostUpdates(parsed.tree)];
-    return {
-      ...source,
-      module,
-      uses: [...uses.values()],
-      warnings: warnings.sort((a, b) => a.span.start - b.span.start),
-    };
-  };
+  const loadedAs = (module: CheckedModule): LoadedModule => ({
+    ...source,
+    module,
+    uses: [...uses.values()],
+    warnings: findWarnings(source.text, checked),
+  });
   if (checked.ok) return loadedAs(checked.module);
   let older: Checked = checked;
   for (let rules = newestRules - 1; rules >= 3; rules--)
     if (!older.ok && older.diagnostics.every(isAcceptedEarlier)) older = checkUnder(rules);
-  if (older.ok && misleading.length === checked.diagnostics.length) return loadedAs(older.module);
+  if (older.ok && checked.diagnostics.every(isMisleading)) return loadedAs(older.module);
   const hintOf = (found: Diagnostic): Diagnostic => {
     if (found.code !== "unknown-module" || found.hint !== undefined) return found;
     const isRing = [...inRing].some((path) => found.message.includes(path));
@@ -155,6 +150,14 @@ function readModule(
     diagnostics: checked.diagnostics.map(hintOf),
     ...(older.ok && { outdated: loadedAs(older.module) }),
   };
+}
+
+/** For a text that some rules accept, with its result under the newest rules. */
+export function findWarnings(text: string, checked: Checked): readonly Diagnostic[] {
+  const parsed = parseModule(text);
+  const misleading = checked.ok ? [] : checked.diagnostics.filter(isMisleading);
+  const warnings = [...misleading, ...layoutWarnings(text, parsed), ...findLostUpdates(parsed.tree)];
+  return warnings.sort((a, b) => a.span.start - b.span.start);
 }
 
 /** A pin may be the hash under which a module was published before rules 4. */

@@ -1,5 +1,4 @@
 /** Shows the errors of a module to people: position, underlined source, expectation and hint. */
-import { isMisleading, misleadingNotice } from "../check/misleading.ts";
 import type { Diagnostic } from "../check/report.ts";
 import type { Span } from "../core/term.ts";
 import { showCharacter } from "./columns.ts";
@@ -39,14 +38,16 @@ export function showDiagnostics(
   return rest > 0 ? [...shown, `and ${rest} more mistakes in ${file}`].join("\n") : shown.join("\n");
 }
 
+type Warned = Pick<LoadedModule, "file" | "text" | "warnings">;
+
 /** The warnings about a module, with a line feed at the end; "" if it has none. */
-export function showWarnings(
-  { file, text, warnings }: Pick<LoadedModule, "file" | "text" | "warnings">,
-  color = false,
-): string {
-  if (warnings.length === 0) return "";
-  const notice = warnings.some(isMisleading) ? `${file}: ${misleadingNotice}\n` : "";
-  return `${showDiagnostics(file, text, warnings, { color, severity: "warning" })}\n${notice}`;
+export function showWarnings({ file, text, warnings }: Warned, color = false): string {
+  return warnings.length === 0 ? "" : `${showDiagnostics(file, text, warnings, { color, severity: "warning" })}\n`;
+}
+
+/** A new module must have no warnings. Returns them as errors; undefined if there are none. */
+export function whyUnpublishable({ file, text, warnings }: Warned): string | undefined {
+  return warnings.length === 0 ? undefined : showDiagnostics(file, text, warnings);
 }
 
 function showOne(file: string, lines: Lines, found: Diagnostic, paint: Paint, severity: string): string {

@@ -38,7 +38,7 @@ export function endOfPiece(
     "SELECT sum(length(commands) + length(hashes)) AS bytes FROM log WHERE first > ? AND first <= ?",
   );
   let end: LogIndex | undefined;
-  for (let bytes = 0; ; ) {
+  for (let bytes = 0; ;) {
     const last = integerOf(next.get(end ?? base, upTo)?.last);
     if (last === undefined) return end;
     bytes += integerOf(size.get(end ?? base, last)?.bytes) ?? 0;

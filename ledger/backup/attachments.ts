@@ -41,7 +41,7 @@ export function writeAttached(db: Database, name: string, path: string): boolean
     for (const { bytes } of pieces.iterate(name)) {
       file ??= openSync(path, "wx", 0o600);
       const piece = bytesOf(bytes) ?? new Uint8Array();
-      for (let done = 0; done < piece.length; ) done += writeSync(file, piece, done);
+      for (let done = 0; done < piece.length;) done += writeSync(file, piece, done);
     }
     return file !== undefined;
   } finally {

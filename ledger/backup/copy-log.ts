@@ -51,6 +51,8 @@ export function copyLog(options: CopyOptions): Copy | undefined {
     const part = `${file}.part`;
     rmSync(part, { force: true });
     try {
+      // Private from its first byte on: it has the whole ledger.
+      closeSync(openSync(part, "wx", 0o600));
       fill(part, db, start, options);
       syncFile(part);
       renameFileSync(part, file);
@@ -154,7 +156,7 @@ function copyCertificates(db: Database, copy: Database, last: Certificate): numb
   const lastBytes = encodeCertificate(last);
   insert.run(last.index, lastBytes, checksumOf("certificate", [lastBytes]));
   let count = 1;
-  for (let below = last.index; ; ) {
+  for (let below = last.index; ;) {
     const rows = before.all(below);
     if (rows.length === 0) return count;
     for (const { commit_index: index, certificate, sum } of rows) {

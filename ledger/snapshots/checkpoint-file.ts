@@ -144,7 +144,7 @@ export function fileOfIndex(path: string, index: number): string {
 }
 
 async function writeAll(file: FileHandle, bytes: Uint8Array, start: number): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, at, bytes.length - at, start + at);
     at += bytesWritten;
   }
@@ -172,7 +172,7 @@ export async function hashesOf(file: FileHandle, length: number, rest?: Rest): P
   let chunk = createHash("sha256");
   let workedMs = 0;
   let restMs: number | undefined;
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const offset = at % readBytes;
     if (offset === 0 || restMs !== undefined) {
       const reading = offset === 0 && readAll(file, block.subarray(0, length - at), headBytes + at);
@@ -284,7 +284,7 @@ function sourceOf(file: number, start: number): Source {
   let blockAt = 0;
   const fill = (at: number, wanted: number): Uint8Array => {
     const bytes = new Uint8Array(wanted);
-    for (let done = 0; done < wanted; ) {
+    for (let done = 0; done < wanted;) {
       const read = readSync(file, bytes, done, wanted - done, start + at + done);
       if (read === 0) throw new RangeError("the file is cut short");
       done += read;

@@ -36,7 +36,7 @@ export function committedChunk(
   end ??= certificates.firstFrom(from);
   const commit = end === undefined ? undefined : certificates.at(end);
   if (end === undefined || commit === undefined) return undefined;
-  // Nodes of version 0.1 accept only complete answers: send one whenever it fits into a frame.
+  // A complete answer can be verified at once, so send one whenever it fits into a frame.
   if (isWithin(end, commandsPerMessageMax, entriesBytesMax)) return { prevHash, segments: log.read(from, end), commit };
   const to = lastWhere(from, Math.min(end, from + partEntriesMax - 1), (index) =>
     isWithin(index as LogIndex, partEntriesMax, partBytesMax),

@@ -1,4 +1,4 @@
-/** Stores the displaced suffix. Source: docs/internals/replication.md, Displaced suffix. */
+/** Stores the displaced suffix. Source: docs/internals/consensus.md, Displaced suffix. */
 import type { Allocate, Segment } from "../../wire/entries.ts";
 import { type Checked, type Digest, sameBytes } from "../../wire/types.ts";
 import { bytesOf, type Database, integerOf } from "../sqlite.ts";

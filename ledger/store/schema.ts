@@ -1,4 +1,14 @@
-/** The tables of a store's file, its owner, and its format version. */
+/**
+ * The tables of a store's file, its owner, and its format version.
+ *
+ * A batch is one row, so a synced insert takes little longer than an append to a plain file. In return, SQLite gives
+ * transactions, well-tested crash recovery, and a file that people can inspect; `node:sqlite` needs no native build.
+ * The voting state is one row with a checksum, and counts the rows of the other tables, so that a missing one is
+ * noticed. Changes of the configuration are never deleted, since their proofs lead from the genesis to the current
+ * members.
+ *
+ * A failed sync stops the node and is never retried, since the system may then report lost data as written.
+ */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { type Database, integerOf, pragma, textOf } from "../sqlite.ts";
@@ -11,8 +21,8 @@ import { segmentColumns } from "./segment-row.ts";
 import { type Owner, type State, stateTable, stateUpsert, stateValues } from "./state-row.ts";
 
 /**
- * A file has format 1 until the first change of the configuration, or until its log is pruned or begins with a snapshot:
- * until then, version 0.1 can use it too. Higher formats have more tables. Increased when an older program could not read the file correctly.
+ * A file has format 1 until the first change of the configuration, or until its log is pruned or begins with a snapshot.
+ * Higher formats have more tables. Increased when an older program could not read the file correctly.
  */
 const formatVersions: readonly string[] = ["1", "2"];
 /** "Juno" in ASCII: SQLite's application id. */

@@ -1,6 +1,6 @@
 /**
- * Stores the certificate by which the node entered its term. It is a row of `meta`, whose unknown names every version ignores, so that
- * older versions still open the store. Source: docs/internals/elections.md, Entering.
+ * Stores the certificate by which the node entered its term. It is a row of `meta`, which stores before version 0.13 lack.
+ * Source: docs/internals/elections.md, Entering.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { proofOf } from "../../wire/certificate.ts";

@@ -126,10 +126,10 @@ export function copyWal(walFile: string, target: string, committedBytes: number)
 
 function copy(from: number, to: number, length: number): void {
   const piece = Buffer.alloc(pieceBytes);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const bytes = read(from, at, piece.subarray(0, length - at));
     if (bytes.length === 0) throw new Error("the write-ahead log became shorter while it was read");
-    for (let written = 0; written < bytes.length; ) written += writeSync(to, bytes, written, undefined, at + written);
+    for (let written = 0; written < bytes.length;) written += writeSync(to, bytes, written, undefined, at + written);
     at += bytes.length;
   }
 }

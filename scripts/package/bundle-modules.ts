@@ -2,7 +2,7 @@
  * Joins Juno's modules into a few files, for the package and for the tests. A node would otherwise load up to 1,300 modules, which is
  * most of the time that it takes to start.
  */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, dirname, extname, join, relative, sep } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
@@ -21,7 +21,7 @@ export type Bundling = {
 };
 
 /** Every node loads these. The other packages are rarely loaded, are one file already, or have native code. */
-const bundledPackages = /^(@bufbuild\/protobuf|@noble\/|comlink|pino$|piscina|smol-toml)/;
+const bundledPackages = /^(@bufbuild\/protobuf|@noble\/|@scure\/|comlink|pino$|piscina|smol-toml)/;
 
 export const withSlashes = (path: string): string => path.replaceAll(sep, "/");
 
@@ -56,8 +56,7 @@ export async function bundleModules(entries: readonly string[], bundling: Bundli
     chunkNames: bundling.chunkNames ?? "[name]-[hash]",
     format: "esm",
     platform: "node",
-    // This translates `await using`, with which Node 24.4 leaves a client open, so that verbs never end.
-    target: "es2024",
+    target: "node26",
     // Names stay, for stack traces and profiles. Lines are short, since Node prints the line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 200,
@@ -68,20 +67,7 @@ export async function bundleModules(entries: readonly string[], bundling: Bundli
     define: { bundlesFolder: "import.meta.dirname" },
     plugins: [modulesInPlace(bundling), packages(bundling)],
   });
-  for (const file of Object.keys(metafile.outputs))
-    if (file.endsWith(".mjs")) forgetErrorsOfUsing(join(bundling.root, file));
   return metafile;
-}
-
-/**
- * esbuild translates `using` with a flag for the block's error, which it never clears. In a loop, each later pass would throw that error
- * again, so no retry could succeed. A further argument clears the flag once it has been read.
- */
-function forgetErrorsOfUsing(file: string): void {
-  const code = readFileSync(file, "utf8");
-  const fixed = code.replaceAll(/(__callDispose\d*\([^()]*?(_hasError\d*))\s*\)/g, "$1,$2=0)");
-  if (/__callDispose\d*\((?![^()]*=0\))/.test(fixed)) throw new Error(`${file}: esbuild translates using in a new way`);
-  if (fixed !== code) writeFileSync(file, fixed);
 }
 
 const modulesInPlace = ({ root, outdir, placeOf, edit }: Bundling): Plugin => ({

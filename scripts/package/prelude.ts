@@ -39,7 +39,7 @@ function nameSourceLines(): void {
 }
 
 // An old Node.js must get as far as the message that names the version that Juno needs.
-if (Number.parseInt(process.versions.node, 10) >= 24) {
+if (Number.parseInt(process.versions.node, 10) >= 26) {
   enableCache();
   nameSourceLines();
 }

@@ -16,9 +16,8 @@ const exported = ["client/index.ts", "sdk/index.ts", "cluster/index.ts"];
 const libraries = [
   ...exported,
   "client/client.ts",
-  "cluster/client-config.ts",
-  "cluster/identity.ts",
-  "hopper/demo/outcome-bytes.ts",
+  "config/client-config.ts",
+  "config/identity.ts",
   "state-machine/outcome-bytes.ts",
 ];
 
@@ -42,7 +41,8 @@ export async function writeDist(): Promise<void> {
   await writeCode();
   for (const name of browserFiles) write(join("dist/browser", name), await bundle(process.cwd(), name));
   // These files are read at run time.
-  for (const file of [...filesIn(".", ["hopper", "bench"], /\.hop$/), "cluster/ops/dashboards", "bench/bounds.json"])
+  const assets = ["cluster/ops/dashboards", "cluster/ops/export/juno-README.md", "bench/bounds.json"];
+  for (const file of [...filesIn(".", ["hopper", "bench"], /\.hop$/), ...assets])
     cpSync(file, join("dist", file), { recursive: true });
 }
 
@@ -73,13 +73,12 @@ async function writeCode(): Promise<void> {
   write(join(outdir, "LICENSES.txt"), await licenceNotices(root, Object.keys(metafile.inputs)));
   write(join(outdir, "prelude.mjs"), (await transform(read("scripts/package/prelude.ts"), { loader: "ts" })).code);
   for (const entry of entries) write(placeOf(entry), loaderOf(entry, metafile));
-  write(placeOf("client/juno.ts"), read("client/juno.ts").replaceAll(".ts", ".js"));
 }
 
 /** Benchmarks name the modules that they start in calls of `moduleFile`. */
 function benchEntries(): string[] {
   const calls = filesIn(".", ["bench"], /\.ts$/).flatMap((file) => [...read(file).matchAll(/moduleFile\(\s*"(.+?)"/g)]);
-  return ["bench/verbs.ts", ...calls.map(([, name]) => `${name}.ts`).filter((module) => module !== "client/juno.ts")];
+  return ["bench/verbs.ts", ...calls.map(([, name]) => `${name}.ts`)];
 }
 
 /** A user's bundler follows imports, and would leave files next to the code behind. */

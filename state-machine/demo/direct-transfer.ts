@@ -1,6 +1,9 @@
 /**
  * Runs usual transfers from the bytes of the command to the bytes of the outcome, without texts in between. The outcome is the same as that
  * of front.ts, which runs all other commands.
+ *
+ * Gain: without it, the demo's transfer takes 2.15 times as long. Test:
+ * test/state-machine/demo/direct-transfer.test.ts
  */
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import type { Circumstances } from "../../hopper/run/execution.ts";

@@ -1,4 +1,9 @@
-/** All limits of the demo's ledger. */
+/**
+ * All limits of the demo's ledger.
+ *
+ * The original had none. Sums of fractions with unrelated denominators grow without bound, and a text that lists every
+ * account makes each command O(n) on every node.
+ */
 
 /** Bytes of a command in UTF-8. The longest useful one, a full route of full names, needs 8.4 KB. */
 export const commandBytesMax: number = 16 * 1024;

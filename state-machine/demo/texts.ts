@@ -1,7 +1,11 @@
 /**
  * The results of the demo's commands, with the exact texts of Juno's release S. Texts that S lacked are marked as ours.
  *
- * The sources of all texts: docs/decisions/0004-result-texts.md
+ * Release S (April 2016) is the original's only version in which a transfer cannot create money: accounts must exist, and
+ * cannot be overdrawn. Here AdjustAccount cannot overdraw either. The texts keep Haskell's quoting, the misspelling
+ * "transfered" and the fake signature. Amounts are exact fractions, printed as Haskell shows a Double, since JavaScript
+ * prints some doubles differently. Unlike in S, a text does not grow with the ledger (limits.ts). The original's
+ * Transmatic programs, SWIFT messages and ledger queries are not supported.
  */
 import type { Rat } from "../../hopper/run/value.ts";
 import { accountsMax, balanceBitsMax } from "./limits.ts";

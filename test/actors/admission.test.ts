@@ -58,6 +58,7 @@ const load: { readonly [Case in BodyCase]: readonly [lane: LaneName, checks: num
   nack: ["votes", 1, 0],
   timeout: ["votes", 1, 0],
   ping: ["votes", 4, 0],
+  part: ["appends", 1, 0],
   requestVote: ["votes", 7, 0],
   requestVoteResponse: ["votes", 4, 0],
   syncRequest: ["votes", 1, 0],
@@ -235,6 +236,7 @@ test("each verified message becomes the right mail", (t) => {
     "snapshotRequest",
     "snapshotResponse",
     "ping: consensus ping",
+    "part",
   ]);
 });
 

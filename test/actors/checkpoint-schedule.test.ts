@@ -85,7 +85,7 @@ for (const [name, load] of Object.entries(loads)) {
     t.deepEqual(compared(cluster), Array(3).fill(inStep.from.index));
   });
 
-  test(`${name}: any change of the interval ends in agreement, also without manifests and with a node down`, (t) => {
+  test(`${name}: any change of the interval ends in agreement, also without manifests and with a node down`, async (t) => {
     const change = fc.record({
       before: fc.integer({ min: 30, max: 70 }),
       after: fc.integer({ min: 30, max: 70 }),
@@ -108,7 +108,7 @@ for (const [name, load] of Object.entries(loads)) {
       while (!isInStep() && cluster.log.length < changedAt + 2000) run(cluster, 10);
       return isInStep();
     });
-    t.notThrows(() => fc.assert(property, seededRuns(5)));
+    await t.notThrowsAsync(fc.assert(property, seededRuns(5)));
   });
 }
 

@@ -21,10 +21,10 @@ function passed({ posts }: ReturnType<typeof receiverBench>): string[] {
   });
 }
 
-test("a message is split where the client changes or a part is large; the parts keep all commands in order", (t) => {
+test("a message is split where the client changes or a part is large; the parts keep all commands in order", async (t) => {
   const clients = fc.array(fc.constantFrom(7, 8), { minLength: 1, maxLength: 30 });
   const works = fc.array(fc.constantFrom(0, 250, 100_000), { minLength: 30, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(clients, works, (of, work) => {
       const commands = of.map((client, i) => commandAs(client, i + 1));
       const admitted = admit(members, "peer", relayOf(commands));

@@ -48,9 +48,9 @@ function effectsOf(bench: Bench) {
   };
 }
 
-test("both paths pass on, refuse and charge the same", (t) => {
+test("both paths pass on, refuse and charge the same", async (t) => {
   const command = fc.tuple(fc.nat(20), fc.integer({ min: 1, max: 30 }), fc.constantFrom(0, 30, 30, 200, 1500));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { minLength: 2, maxLength: 64 }), (commands) => {
       const frames = commands.map(([kind, request, bytes]) =>
         (kind === 7 ? kinds.forged : kinds.valid)(request, bytes),

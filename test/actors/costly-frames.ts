@@ -68,6 +68,7 @@ export const rows: { readonly [Kind in BodyCase]: Row<Kind> } = {
   },
   snapshotResponse: { large: { content: padding } },
   hello: fixedSize,
+  part: { padded: { holders: padding } },
   appendEntriesResponse: fixedSize,
   commitVote: fixedSize,
   nack: fixedSize,

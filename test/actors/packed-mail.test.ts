@@ -77,8 +77,8 @@ const mail: Arbitrary<Mail> = fc.oneof(
   fc.record({ kind: fc.constant("applied" as const), index, spent: amounts }),
 );
 
-test("packed mail is unpacked unchanged", (t) => {
-  fc.assert(
+test("packed mail is unpacked unchanged", async (t) => {
+  await fc.assert(
     fc.property(fc.array(mail, { maxLength: 4 }), (mails) => {
       const packed = packMails(mails);
       if (packed === undefined) return t.fail("not packed");

@@ -1,5 +1,6 @@
 /** The applier with a real application: waiting queries share one time limit, which still ends each endless one. */
 
+import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
@@ -17,9 +18,18 @@ import { idleIo } from "./echo-machine.ts";
 
 const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 
+/** Uses the processor for a while. Then the thread stands still beyond a limit of one second, as it does in a suspended process. */
+function workAndStandStill(): void {
+  // Reading the clock takes system time, which counts too. If a busy machine lets the limit end this loop, the thread was idle enough.
+  const before = process.threadCpuUsage();
+  for (let used = before; used === before || used.user + used.system < 102_000;) used = process.threadCpuUsage(before);
+  execFileSync("sleep", ["1.1"]);
+  block();
+}
+
 /** The applier's clock moves only while a query hangs. `onClock` runs at each reading. */
 function applierWith(queryMsMax: number, hung?: HungQueries) {
-  const seen = { now: 0, limits: 0, warnings: [] as string[], onClock: (): unknown => undefined };
+  const seen = { now: 0, limits: 0, runs: 0, warnings: [] as string[], onClock: (): unknown => undefined };
   const create: CreateApplication = () => {
     let isHalfway = false;
     return {
@@ -27,7 +37,12 @@ function applierWith(queryMsMax: number, hung?: HungQueries) {
       query: (bytes) => {
         const question = Buffer.from(bytes).toString();
         if (question === "throw") throw new Error("thrown");
-        if (question.startsWith("loop")) {
+        if (question === "slow") {
+          seen.runs++;
+          seen.now += 5000;
+        }
+        if (question === "suspended late" && seen.runs++ === 0) workAndStandStill();
+        if (question.startsWith("loop") || (question === "suspended" && seen.runs++ === 0)) {
           isHalfway = true;
           seen.now += queryMsMax;
           block();
@@ -44,9 +59,9 @@ function applierWith(queryMsMax: number, hung?: HungQueries) {
   const machine = createNodeStateMachine(new Uint8Array(32) as Digest, configuration, undefined, hosted);
   const { queryLimit: limit } = machine;
   if (limit === undefined) throw new Error("an application has a limit");
-  const run = (queries: () => void): void => {
+  const run = (queries: () => void) => {
     seen.limits++;
-    limit.run(queries);
+    return limit.run(queries);
   };
   const now = (): number => {
     seen.onClock();
@@ -101,8 +116,40 @@ test("an endless query amid a flood is ended, its client pauses, and no other an
   t.deepEqual(answers(), ["before", tooLong]);
   t.deepEqual(answers(), ["after", tooLong]);
   t.is(seen.warnings.length, 1);
-  seen.now += 3000;
+  seen.now += 2500;
+  ask(2, "paused");
+  t.deepEqual(answers(), []);
+  seen.now += 500;
   t.deepEqual(answers(), ["paused"]);
+});
+
+test("a slow query runs once, however often its client repeats it", (t) => {
+  const { seen, ask, answers } = applierWith(60_000);
+  for (const text of ["slow", "slow"]) ask(1, text);
+  t.deepEqual(answers(), ["slow", "slow"]);
+  // These repeats were sent during the run.
+  for (let repeat = 0; repeat < 5; repeat++) ask(1, "slow");
+  t.deepEqual(answers(), []);
+  seen.now += 15_000;
+  ask(1, "quick");
+  t.deepEqual(answers(), ["quick"]);
+  t.is(seen.runs, 1);
+});
+
+test("a query that used no processor until the limit runs again, and is not blamed", (t) => {
+  const { seen, ask, answers } = applierWith(1000);
+  for (const client of [1, 1, 2]) {
+    ask(client, "suspended");
+    t.deepEqual(answers(), ["suspended"]);
+  }
+  t.deepEqual(seen.warnings, []);
+});
+
+test("a query that had worked for a while before it was suspended is not blamed either", (t) => {
+  const { seen, ask, answers } = applierWith(1000);
+  ask(1, "suspended late");
+  t.deepEqual(answers(), ["suspended late"]);
+  t.deepEqual(seen.warnings, []);
 });
 
 test("if the time runs out between two queries, neither is blamed", (t) => {

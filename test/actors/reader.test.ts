@@ -141,7 +141,7 @@ test("a node that never answers is asked once a minute, while others answer", (t
   const noNews = { prevIndex: 0 as LogIndex, prevHash: cluster, commit: undefined, commitIndex: 0 as LogIndex };
   const asked = new Map<NodeId, number>();
   for (let now = 0; now < 50_000; now += 100) {
-    for (let ask = askedIn(learn(follower, { kind: "tick", now })); ask !== undefined; ) {
+    for (let ask = askedIn(learn(follower, { kind: "tick", now })); ask !== undefined;) {
       const { node } = ask;
       asked.set(node, (asked.get(node) ?? 0) + 1);
       const answer: Answer = { kind: "answer", node, header: { node, ...noNews }, entries: entriesOf([], []) };
@@ -229,7 +229,7 @@ test("forged chunks are refused and cost only the time until another node answer
   return undefined;
 });
 
-test("a node that closes the connection, as those of version 0.1 do, is left for another one", (t) => {
+test("a node that closes the connection is left for another one", (t) => {
   const follower = learner();
   t.like(learn(follower, { kind: "tick", now: 1 }), [{ kind: "ask", node: 0, fromIndex: 1, wait: 0 }]);
   t.like(learn(follower, { kind: "failed", node: 0 as NodeId }), [{ kind: "ask", node: 1 }]);

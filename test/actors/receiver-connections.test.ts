@@ -118,16 +118,14 @@ test("a ping that names another receiver closes its connection", (t) => {
   t.deepEqual([bench.closes, bench.posts], [["4: a ping to another node"], []]);
 });
 
-test("consensus learns whether a peer reads pings, also if it returns as another version before its connection has closed", (t) => {
+test("consensus learns how a peer votes, also if it returns with other settings before its connection has closed", (t) => {
   const bench = receiverBench();
-  const [newer, older] = [greetingOf(2, 0), greetingOf(2, 0)];
-  older.value.want.hash[25] = 0;
-  bench.frame("peer", frameOf(newer), 4);
-  bench.frame("peer", frameOf(older), 5);
+  bench.frame("peer", frameOf(greetingOf(2, 0, false, 8)), 4);
+  bench.frame("peer", frameOf(greetingOf(2, 0)), 5);
   const greetings = bench.posts.filter(({ mail }) => mail.kind === "greeted");
   t.deepEqual(
-    greetings.map(({ mail }) => mail.readsPings),
-    [true, false],
+    greetings.map(({ mail }) => mail.throughLeaderFrom),
+    [8, 0],
   );
 });
 

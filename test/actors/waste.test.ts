@@ -1,4 +1,4 @@
-/** docs/internals/flow-control.md, Accounts: all clients share one small allowance for waste. */
+/** docs/internals/requests.md, Accounts: all clients share one small allowance for waste. */
 import test from "ava";
 import {
   accountOf,
@@ -19,7 +19,7 @@ import { cases } from "../search-size.ts";
 import { commandOf, digest, frameOf, inForce } from "../wire/cluster.ts";
 import { receiverBench } from "./receiver-bench.ts";
 
-test("clients that waste all they can stay within one bound in every window, at any rate of commits", (t) => {
+test("clients that waste all they can stay within one bound in every window, at any rate of commits", async (t) => {
   const attack = fc.record({
     clients: fc.integer({ min: 1, max: 20 }),
     cost: fc.integer({ min: 100, max: 5000 }),
@@ -47,7 +47,7 @@ test("clients that waste all they can stay within one bound in every window, at 
       return !isInDebt(honest) && wasted <= wasteMax + clients * cost + 5_000_000 * ofAllWaste;
     });
   });
-  t.notThrows(() => fc.assert(isBounded, { numRuns: cases(30) }));
+  await t.notThrowsAsync(fc.assert(isBounded, { numRuns: cases(30) }));
 });
 
 test("a lone client is stopped just above the allowance, and a peer never", (t) => {

@@ -1,14 +1,10 @@
-import { relative } from "node:path";
 import test from "ava";
 import { defaultParts, mayShareProcesses } from "../../bench/all.ts";
 import { publishedParts } from "../../bench/harness/flags.ts";
-import { publishedFolder } from "../../bench/report/write-pages.ts";
 
-test("bench all measures cores too, except for the pages", (t) => {
-  for (const out of [undefined, "results"])
-    t.deepEqual(defaultParts(out, undefined).toSorted(), [...publishedParts, "cores"].toSorted());
-  t.deepEqual(defaultParts(relative(".", publishedFolder), undefined), publishedParts);
-  t.is(defaultParts(undefined, "../older").at(-1), "against");
+test("bench all measures the published parts, and compares if it has another checkout", (t) => {
+  t.deepEqual(defaultParts(undefined), publishedParts);
+  t.is(defaultParts("../older").at(-1), "against");
 });
 
 test("bench all shares processes unless a layout needs threads", (t) => {

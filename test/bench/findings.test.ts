@@ -1,4 +1,5 @@
 /** What a run says about its warm-up, its limit and its conditions. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { renderComparison } from "../../bench/compare.ts";
@@ -11,6 +12,7 @@ import { endedTerms } from "../../bench/harness/watch-nodes.ts";
 import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { ascend } from "../../bench/latency.ts";
 import { driftingSeries, drifts, findingsOf, limitLine, limitOf, limitsOf } from "../../bench/report/findings.ts";
+import { traitsOfLabel } from "../../bench/report/old-labels.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { captionWarningsOf } from "../../bench/report/save-run.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
@@ -51,7 +53,7 @@ test("a caption names the exceptions to its limit, or counts them if the names a
   const run = runOn("ext4", 3, "packed", 16);
   t.is(limitLine(run), "Limited by the commands in flight. With b, the limit is one thread of a node.");
   t.is(
-    limitLine(run, (name) => name.repeat(100)),
+    limitLine(run, ({ name }) => name.repeat(100)),
     "Limited by the commands in flight in 1 of 2 cases, by one thread of a node in 1.",
   );
 });
@@ -72,6 +74,7 @@ test("the floods before different faults have one load, and get one verdict", (t
     const observations = Object.entries(cores).map(([name, cores]) => ({
       ...sample,
       name,
+      traits: traitsOfLabel(name),
       usage: { ...sample.usage, cores },
     }));
     const run = {
@@ -172,7 +175,15 @@ test("one core that idles only during its node's syncs is the limit", (t) => {
   const run = runOn("ext4", 3, "single", 16);
   const limitOn = (name: string) => {
     const usage = { ...idle, cores: 0.8, thread: 0.65, disk: 0.15 };
-    const seen = { name, usage, threadName: "actors", otherPrograms: 0, leaderChanges: 0, cpuUsPerCommand: 1 };
+    const seen = {
+      name,
+      traits: traitsOfLabel(name),
+      usage,
+      threadName: "actors",
+      otherPrograms: 0,
+      leaderChanges: 0,
+      cpuUsPerCommand: 1,
+    };
     const observations: Observation[] = [{ ...seen, load: "flood" }];
     return findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } })[0];
   };
@@ -243,7 +254,13 @@ test("busy cores are not the limit where more commands in flight make each much 
   const run = runOn("ext4", 3, "packed", 16);
   const observations = Object.entries({ "open=1": 9000, "open=256": 200, "open=4096": 150 }).map(
     ([name, cpuUsPerCommand]) =>
-      ({ ...run.conditions?.observations[0], name, cpuUsPerCommand, usage: { ...idle, cores: 0.9 } }) as Observation,
+      ({
+        ...run.conditions?.observations[0],
+        name,
+        traits: traitsOfLabel(name),
+        cpuUsPerCommand,
+        usage: { ...idle, cores: 0.9 },
+      }) as Observation,
   );
   t.deepEqual(findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } }).slice(0, 2), [
     "Limited by the commands in flight (small batches kept the cores 90 % busy): open=1.",

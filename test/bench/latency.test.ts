@@ -1,4 +1,5 @@
 /** The stages of a latency, and latencies that are only lower bounds. */
+
 import test from "ava";
 import { drainSeconds, tallyOf } from "../../bench/harness/generator.ts";
 import { percentileMs } from "../../bench/harness/hdr.ts";
@@ -7,10 +8,12 @@ import { isLowerBound } from "../../bench/latency/lower-bounds.ts";
 import { latencyTable } from "../../bench/latency/rate-table.ts";
 import { countedBetween, medianMs, stageMetric, stagesOf } from "../../bench/latency/stages.ts";
 import { latencyBenchmark } from "../../bench/latency.ts";
+import { convertRunFile } from "../../bench/report/convert-run-file.ts";
+import { traitsOfLabel } from "../../bench/report/old-labels.ts";
 import { renderTable } from "../../bench/report/result-table.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
 import { createHistogram, durationsOf, observe } from "../../cluster/status/histogram.ts";
-import { sampleRun } from "./sample-run.ts";
+import { sampleRun, unconvertedRun } from "./sample-run.ts";
 
 function durations(...all: number[]) {
   const histogram = createHistogram(0.001, 15);
@@ -90,11 +93,21 @@ function rowsAt(
     ["open loop", "unanswered", unanswered],
     ["library", "unanswered share", (100 * unanswered) / (2 * x)],
   ] as const;
-  return all.map(([series, metric, value]) => ({ series, xName: "offered/s", x, run, metric, unit: "u", value }));
+  return all.map(([series, metric, value]) => ({
+    series,
+    traits: { via: "library", ...traitsOfLabel(series) },
+    xName: "offered/s",
+    x,
+    run,
+    metric,
+    unit: "u",
+    value,
+  }));
 }
 
 const sustained = { p50: 4, p99: 20, unanswered: 0, late: 2 };
 const saturated = { p50: 13_771, p99: 14_705, unanswered: 81_417, late: 3000 };
+const withOnlyLabels = (rows: readonly Row[]): Row[] => rows.map(({ traits, ...row }) => row);
 const textOf = (rows: readonly Row[]): string => renderTable(latencyTable(summarize(rows))).join("\n");
 
 test("the table marks lower bounds, and gives the unanswered share and the client's delay", (t) => {
@@ -119,7 +132,9 @@ test("pictures mark lower bounds, also of a run file that has only the count", (
     ...{ series: "50000/s", xName: "percentile", x: 100 - 100 / 2 ** i },
     ...{ run: 1, metric: "percentile curve", unit: "ms", value },
   }));
-  const pictures = latencyBenchmark.pictures(sampleRun("latency", { rows, samples, settings: { seconds: 2 } }));
+  const pictures = latencyBenchmark.pictures(
+    convertRunFile(unconvertedRun("latency", { rows: withOnlyLabels(rows), samples, settings: { seconds: 2 } })),
+  );
   const [curves = "", percentiles = ""] = pictures.map(({ spec }) => JSON.stringify(spec));
   for (const text of [curves, percentiles]) {
     t.regex(text, /"series":"at least","x":\d+,"y":13771/);
@@ -135,9 +150,10 @@ test("the table of stages ends with the measured median, and merges the syncs an
     lateMs: 0,
   });
   const rows = rowsAt(100, 1, sustained);
-  const staged = Object.entries(stages ?? {}).map(([series, value]) => ({
+  const staged = Object.entries(stages ?? {}).map(([series, value], stage) => ({
     ...(rows[0] as Row),
     series,
+    traits: { stage },
     metric: stageMetric,
     value,
   }));
@@ -150,7 +166,8 @@ test("the table of stages ends with the measured median, and merges the syncs an
       ? ["the log's syncs", "rounds of votes"].map((series) => ({ ...row, series, value: 1 }))
       : row,
   );
-  t.is(textOf([...rows, ...older]), textOf([...rows, ...staged]));
+  const { summary } = convertRunFile(unconvertedRun("latency", { rows: withOnlyLabels([...rows, ...older]) }));
+  t.is(renderTable(latencyTable(summary)).join("\n"), textOf([...rows, ...staged]));
 });
 
 test("the curves label the rates that were not sustained", (t) => {

@@ -8,6 +8,7 @@ import type { CoresFlags } from "../../bench/cores.ts";
 import type { CoresFigure } from "../../bench/harness/cores-part.ts";
 import { readNodeSettings, settingTexts } from "../../bench/harness/node-settings.ts";
 import { silentSession } from "../../bench/harness/session.ts";
+import { traitsOfLabel } from "../../bench/report/old-labels.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import type { Row } from "../../bench/report/series.ts";
 import { sampleRun } from "./sample-run.ts";
@@ -53,7 +54,12 @@ export function madeUpRun(cores: number, hasMasks: boolean, physicalCores?: numb
   const rows = [1, 2, 3].flatMap((run): Row[] => {
     const figuresOn = (count: number): CoresFigure[] => {
       const noise = 1 + 0.03 * Math.sin(run * count);
-      const validator = (name: string, rate: number) => ({ series: name, unit: "commands/s", value: noise * rate });
+      const validator = (name: string, rate: number) => ({
+        series: name,
+        traits: traitsOfLabel(name),
+        unit: "commands/s",
+        value: noise * rate,
+      });
       const whole = Math.min(count, physicalCores ?? count);
       const checks = 120_000 * noise * (whole + 0.25 * (count - whole));
       return [
@@ -66,7 +72,16 @@ export function madeUpRun(cores: number, hasMasks: boolean, physicalCores?: numb
     const rates = new Map(plan.counts.map((count) => [count, figuresOn(count)]));
     return [
       ...rowsOf(rates, run, baseOf(xName, 1)).map((row) => ({ ...row, xName })),
-      { series, xName, x: last, run, metric: ceilingMetric, unit: "commands/s", value: ceiling },
+      {
+        series,
+        traits: traitsOfLabel(series),
+        xName,
+        x: last,
+        run,
+        metric: ceilingMetric,
+        unit: "commands/s",
+        value: ceiling,
+      },
     ];
   });
   const load = { validatorLoad: "the demo's transfers from 1 key", nodes: 1, checkpoints: "skipped" };

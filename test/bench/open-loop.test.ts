@@ -18,8 +18,8 @@ test("commands are due at even intervals from the start, whatever happened befor
   t.is(dueCount(3000, 1000), 3001);
 });
 
-test("a command is due exactly from its own time on", (t) => {
-  fc.assert(
+test("a command is due exactly from its own time on", async (t) => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 100_000 }), fc.integer({ min: 0, max: 1_000_000 }), (rate, number) => {
       const at = dueAt(rate, number);
       return dueCount(rate, at) === number + 1 && dueCount(rate, at - 0.001) === number;

@@ -44,8 +44,8 @@ test("the pages show every published picture and every part of bench all", (t) =
 
 test("the README's commands have the loads of its pictures, and sizes that they show", (t) => {
   const readme = readFileSync(pages[0] ?? "", "utf8");
-  const commands = [...readme.matchAll(/^\S+ bench (?:flood|throughput|cores) (.*)/gm)].map(([, flags]) => flags);
-  const runs = [...readme.matchAll(/benchmarks\/(\w+)\.svg/g)].map(([, name]) => published(name));
+  const commands = [...readme.matchAll(/^\S+ bench (?:flood|throughput|hosts|cores) (.*)/gm)].map(([, flags]) => flags);
+  const runs = [...readme.matchAll(/benchmarks\/([\w-]+)\.svg/g)].map(([, name]) => published(name));
   t.is(commands.length, runs.length);
   for (const [place, { benchmark, settings }] of runs.entries())
     for (const [, flag, values] of commands[place].matchAll(/--(?!runs|seconds)(\w+) (\S+)/g))
@@ -90,7 +90,7 @@ test("pages show no table of zeros, and leave out what an interrupted run lacks"
   t.teardown(() => rmSync(folder, { recursive: true }));
   const row = { series: "", xName: "links", x: "slow", run: 1, metric: "elections", unit: "terms", value: 0 };
   writeRunFile(folder, sampleRun("hosts", { rows: [row] }));
-  t.is(writeBlock("hosts", "elections", folder), "None of the floods in this table caused an election.");
+  t.is(writeBlock("hosts", "elections", folder), "None of these floods caused an election.");
   const rows = [row, { ...row, run: 2, value: 2 }];
   writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
   t.regex(writeBlock("hosts", "elections", folder), /: 0 to 2 at slow\.$/);

@@ -8,7 +8,6 @@ import test from "ava";
 import { gasBenchmark, outliers } from "../../bench/gas.ts";
 import { askProcess } from "../../bench/harness/measuring-process.ts";
 import { serialThreads, threadOf } from "../../bench/harness/thread-times.ts";
-import { balancedTimes } from "../../bench/parts/against-transfers.ts";
 import { gasCases } from "../../bench/parts/gas-cases.ts";
 import { runnerOf } from "../../bench/parts/gas-price.ts";
 import { type Row, summarize } from "../../bench/report/series.ts";
@@ -16,12 +15,6 @@ import { costTable } from "../../hopper/ir/cost-table.ts";
 import { rules1 } from "../../hopper/ir/rules.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { sampleRun } from "./sample-run.ts";
-
-test("the slower first machine of each process does not count for or against a checkout", (t) => {
-  // The machine that is made first takes 20 % longer; this checkout takes half of the other's 8 µs.
-  const { this: ours, other } = balancedTimes({ first: 4.8, second: 8 }, { first: 9.6, second: 4 });
-  t.true(Math.abs(ours / other - 0.5) < 1e-9);
-});
 
 // `juno bench gas` measures every entry of the cost table, and marks underpriced ones.
 

@@ -13,6 +13,7 @@ import { microBenchmark } from "../../bench/micro.ts";
 import { jointPicture, labelsOf } from "../../bench/plot.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
 import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
+import { renderResult } from "../../bench/report/result-table.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
 import { captioned, drawAll } from "../../bench/report/save-run.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
@@ -160,8 +161,34 @@ test("plot draws saved runs in one picture, labelled by what differs", async (t)
     t.is(stdout, `Picture: ${join(folder, "plot.png")}\n`, stderr);
     t.regex(readFileSync(join(folder, "plot.svg"), "utf8"), /3d7303406e/, `${name} of version 0.4`);
   }
+  writeRunFile(folder, { ...mustHave(readRun(join(publishedFolder, "throughput.json"))), benchmark: "scaling" });
+  t.like(await runJunoHere(["bench", "plot", join(folder, "scaling.json")]), { code: 0 });
   const mixed = await runJunoHere(["bench", "plot", join(folder, "flood"), join(folder, "latency")]);
   t.regex(mixed.stderr, /name runs of one benchmark/);
+});
+
+test("plot writes a page with each run's pictures, and the short table of the terminal", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const runs = ["throughput", "recovery"].map((name) => mustHave(readRun(join(publishedFolder, `${name}.json`))));
+  for (const run of runs) writeRunFile(folder, run);
+  t.like(await runJunoHere(["bench", "plot", folder]), { code: 0 });
+  const page = readFileSync(join(folder, "figures.md"), "utf8");
+  t.regex(page, /^## throughput\n\n!\[How .*\]\(throughput\.svg\).*^## recovery\n\n!\[How .*\]\(recovery\.svg\)/ms);
+  const cellsOf = (line: string) =>
+    line
+      .split(/ *\| *| {2,}/)
+      .filter(Boolean)
+      .join("|");
+  const printed = renderResult(runs[0], throughputBenchmark.headline).split("\n").map(cellsOf);
+  const table = page
+    .slice(0, page.indexOf("## recovery"))
+    .match(/^\| .*/gm)
+    .map(cellsOf);
+  t.true(table.length > 1 && table.length < runs[0].summary.length / 2);
+  t.deepEqual(table, printed.slice(0, table.length));
+  t.like(await runJunoHere(["bench", "plot", join(folder, "recovery.json")]), { code: 0 });
+  t.is(readFileSync(join(folder, "figures.md"), "utf8"), page, "one run replaces only its own section");
 });
 
 test("runs that differ only in their source code get the names of their folders", async (t) => {

@@ -1,6 +1,5 @@
 /** The counts, the reports and the verdicts of workloads that allow refusals. */
 import test from "ava";
-import { againstBenchmark } from "../../bench/against.ts";
 import {
   collectRefusals,
   countRefusal,
@@ -10,7 +9,6 @@ import {
   reasonsMax,
   refusalFigures,
 } from "../../bench/harness/refusals.ts";
-import { headingOf } from "../../bench/report/charts.ts";
 import { refusalLine } from "../../bench/report/refusal-report.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
 import { comparisonOf } from "../../bench/sides/comparison.ts";
@@ -125,17 +123,4 @@ test("shares that differ by chance are no difference, unless they are more than 
     [withDifferences(0, 0, 14), withDifferences(0, 0, 15), withDifferences(0, 0, 16)],
     [undefined, undefined, 1],
   );
-});
-
-test("the picture of bench against warns if one checkout refuses more", (t) => {
-  const warningsFor = (ours: number) => {
-    const same = { xName: "sending", x: "batch", run: 1, metric: "refused share", unit: "%" };
-    const rows = [
-      { ...same, series: "this", value: ours },
-      { ...same, series: "other", value: 10 },
-    ];
-    return headingOf(againstBenchmark.pictures(sampleRun("against", { rows }))[0]).warnings;
-  };
-  t.is(warningsFor(10), undefined);
-  t.deepEqual(warningsFor(40), ["This checkout refuses more, so the ratios do not say which is faster."]);
 });

@@ -5,9 +5,10 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { compareSummaries } from "../../bench/compare.ts";
 import { createRandom } from "../../bench/harness/random.ts";
-import { placement, placementOf, readSetup, setupLine } from "../../bench/harness/setup.ts";
+import { placement, readSetup, setupLine } from "../../bench/harness/setup.ts";
+import { convertRunFile } from "../../bench/report/convert-run-file.ts";
 import { renderTable, shown } from "../../bench/report/result-table.ts";
-import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
+import { renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -88,21 +89,14 @@ test("a setup says which cores are shared, also in an older run file", (t) => {
   t.is(placement(2), "all nodes and the client share 2 cores");
   t.is(placement(64), "all nodes and the client share 64 cores");
   const placed = "all nodes and the client on the same 2 cores: not a scaling result";
-  t.is(placementOf({ ...sampleRun("flood").setup, cores: 2, placed }), placement(2));
+  const run = sampleRun("flood");
+  t.is(convertRunFile({ ...run, setup: { ...run.setup, cores: 2, placed } }).setup.placed, placement(2));
 });
 
 test("CSV quotes where necessary, and each line has as many fields as the header", (t) => {
-  t.deepEqual(['a"b', "a,b", "a\nb", "plain", 1.5, true].map(csvField), [
-    '"a""b"',
-    '"a,b"',
-    '"a\nb"',
-    "plain",
-    "1.5",
-    "true",
-  ]);
   const file = sampleRun("throughput");
   const setup = { ...file.setup, cpu: 'A "fast", one', placed: "here" };
-  const lines = renderCsv(sampleRows, setup).split("\r\n");
+  const lines = renderCsv(sampleRows, setup).split("\n");
   t.is(lines.pop(), "");
   t.is(lines.length, sampleRows.length + 1);
   const [head = "", first = ""] = lines;
@@ -124,10 +118,10 @@ test("the files hold what was measured", (t) => {
   );
   const [json = "", csv = "", samples = ""] = paths.map((path) => readFileSync(path, "utf8"));
   t.deepEqual(JSON.parse(json), JSON.parse(JSON.stringify(file)));
-  t.is(csv.split("\r\n").length, sampleRows.length + 2);
-  t.regex(csv, /,workload,settings\r\n.*""commands"":5000/);
-  t.is(csvField("=a.mjs"), "'=a.mjs");
-  t.is(samples.split("\r\n").length, 4);
+  t.is(csv.split("\n").length, sampleRows.length + 2);
+  t.regex(csv, /,workload,settings\n.*""commands"":5000/);
+  t.regex(renderCsv([{ ...sampleRows[0], series: "=a.mjs", x: -50 }], file.setup), /^'=a\.mjs,nodes,-50,/m);
+  t.is(samples.split("\n").length, 4);
   t.deepEqual(JSON.parse(renderJson(sampleRun("throughput", { rows: [] }))).rows, []);
 });
 

@@ -1,6 +1,7 @@
 /** A run file for tests. */
 
 import { readSetup } from "../../bench/harness/setup.ts";
+import { withTraits } from "../../bench/report/old-labels.ts";
 import { type Measured, type RunFile, runFileOf } from "../../bench/report/run-file.ts";
 import type { Row } from "../../bench/report/series.ts";
 
@@ -14,6 +15,11 @@ export const sampleRows: readonly Row[] = [4, 7].flatMap((x) =>
 );
 
 export function sampleRun(benchmark: string, changes: Partial<Measured> = {}): RunFile {
+  // Tests give only labels, in the words of version 0.13.
+  return withTraits(unconvertedRun(benchmark, changes));
+}
+
+export function unconvertedRun(benchmark: string, changes: Partial<Measured>): RunFile {
   const settings = { nodes: [4, 7], commands: 5000, runs: 3 };
   const measured = { settings, rows: sampleRows, samples: [], errors: [], notes: [], ...changes };
   return runFileOf(benchmark, readSetup("sodium", 1), measured);

@@ -34,6 +34,7 @@ test("variants are all combinations, named by what differs", (t) => {
   t.is(variants.length, 4);
   t.deepEqual(variants[2], {
     label: "nodes=7, tickMs=5",
+    traits: { swept: { nodes: "7", tickMs: "5" } },
     nodes: 7,
     down: 1,
     set: ["consensus.tickMs=5", "threads.layout=single"],

@@ -17,6 +17,8 @@ export type History = {
   readonly isNewerFirst: boolean;
   /** In the order of their imports. */
   readonly files: readonly [readonly Row[], readonly Row[]];
+  /** A later export of all days. */
+  readonly whole: readonly Row[];
   /** The payment that the older export has as pending, and its final form. */
   readonly pending: Row | undefined;
   readonly booked: Row | undefined;
@@ -24,6 +26,9 @@ export type History = {
   readonly cents: number;
   readonly textOf: (rows: readonly Row[]) => string;
 };
+
+/** The balance before the first payment. */
+export const openingCents: number = 100_000;
 
 const cuts = ["whole days", "within a day", "time zone", "day of posting"] as const;
 const changes = ["none", "identifier", "day", "amount", "cancelled"] as const;
@@ -94,10 +99,11 @@ function historyOf(drawn: Drawn): History {
     form,
     isNewerFirst,
     files: isNewerFirst ? [newerFile, olderFile] : [olderFile, newerFile],
+    whole: drawn.isNewestOnTop ? listed(truth).toReversed() : listed(truth),
     pending,
     booked,
     cents: sumOf(truth),
-    textOf: (rows) => csvOf(drawn, rows, 100_000 + (balances.get(rows) ?? 0)),
+    textOf: (rows) => csvOf(drawn, rows, openingCents + (balances.get(rows) ?? 0)),
   };
 }
 
@@ -108,7 +114,7 @@ function bookedOf(pending: Row, { change, delay }: Drawn): Row | undefined {
   return change === "cancelled" ? undefined : booked;
 }
 
-export function sumOf(rows: readonly Row[]): number {
+function sumOf(rows: readonly Row[]): number {
   return rows.reduce((sum, { cents }) => sum + cents, 0);
 }
 

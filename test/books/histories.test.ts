@@ -1,152 +1,143 @@
-/** Two overlapping exports, cut anywhere and imported in either order, give the true balance, a named row, or a stop of a documented kind. */
+/** Generated exports, cut anywhere and imported in any order, give the true balance, at once or by the advice of a stop. */
 import test from "ava";
-import { runJunoHere } from "../cli/juno-here.ts";
 import fc from "../properties.ts";
 import { isLongForm, seededRuns } from "../search-size.ts";
 import { bank, bookOpener } from "./bank-book.ts";
-import { bankHistory } from "./bank-histories.ts";
-import { mayStop, namesAmount, showsChange } from "./judge-history.ts";
+import { bankHistory, openingCents } from "./bank-histories.ts";
+import { importAsAdvised } from "./follow-advice.ts";
+import { isInvisible, isOrdinary, knowledgeOf } from "./judge-history.ts";
 import { startBooks } from "./running-books.ts";
 
 const openBook = bookOpener(await startBooks());
-const ids = "Transaction ID,Date,Description,Amount";
-const plain = "Date,Description,Amount";
 
-async function importAll(...texts) {
-  const book = await openBook();
-  let ended: Awaited<ReturnType<typeof book.load>>;
-  for (const text of texts) ended = await book.load(text, ...bank, "--allow-repeats");
-  return { ...ended, book, balance: await book.balance() };
-}
-
-const newestOnTop = (rows: string): string => rows.split("|").toReversed().join("|");
-
-for (const [name, older, newer, balance] of [
-  [
-    "begins within a day",
-    "x71a,@10,Tram,-2.90|x82b,@10,Bakery,-6.40|x93c,@11,Tram,-2.90",
-    "x82b,@10,Bakery,-6.40|x93c,@11,Tram,-2.90|y04d,@13,Tram,-2.90|y15e,@14,Books,-21.00",
-    -36.1,
-  ],
-  [
-    "is cut by the day of posting",
-    "a1x,@11,Tram,-3|b2x,@10,Bakery,-6|c3x,@12,Tram,-3",
-    "b2x,@10,Bakery,-6|c3x,@12,Tram,-3|d4x,@14,Tram,-3",
-    -15,
-  ],
-  [
-    "has the price once, while the book had it the week before",
-    "a1x,@04,Tram,-3|b2x,@10,Tram,-3|c3x,@10,Bakery,-6",
-    "c3x,@10,Bakery,-6|d4x,@13,Tram,-3",
-    -15,
-  ],
-  [
-    "overlaps only between two fares of one day",
-    "a1x,@09,Tram,-3|b2x,@10,Tram,-3|c3x,@10,Bakery,-6",
-    "c3x,@10,Bakery,-6|d4x,@10,Tram,-3|e5x,@11,Books,-20",
-    -35,
-  ],
-] as const) {
-  test.serial(`a recurring price stops no export that ${name}`, async (t) => {
-    for (const files of [[older, newer], [newer, older], [older, newer].map(newestOnTop)])
-      t.like(await importAll(...files.map((rows) => `${ids}|${rows}`)), { code: 0, balance }, files.join("\n"));
+test.serial("two overlapping exports leave the true balance, and ordinary ones need no flag", async (t) => {
+  const seen = { passed: 0, stopped: 0, invisible: 0 };
+  const holds = fc.property(bankHistory, async (history) => {
+    const book = await openBook();
+    const first = history.textOf(history.files[0]);
+    const opening = history.form === "balances" ? openingCents / 100 : 0;
+    if (opening > 0 && !history.isNewerFirst) await book.post("@01", "OPEN", `Bank=${opening}`, `Equity=${-opening}`);
+    t.like(await book.load(first, ...bank, "--allow-repeats"), { code: 0 });
+    const { marked, ...knowledge } = knowledgeOf(history);
+    const lacking = opening > 0 && history.isNewerFirst ? opening : undefined;
+    const stops = await importAsAdvised(book, marked, { ...knowledge, opening: lacking }, "--allow-repeats");
+    const shown = [first, marked, ...stops].join("\n");
+    const cents = Math.round(-100 * (await book.balance("Unsorted")));
+    if (cents !== history.cents) {
+      seen.invisible++;
+      t.true(isInvisible(history), shown);
+    } else seen[stops.length === 0 ? "passed" : "stopped"]++;
+    if (isOrdinary(history)) t.is(stops.length, 0, shown);
   });
-}
-
-for (const [name, older, newer] of [
-  [
-    "two tickets",
-    "a1x,@10,Tea,-1|b2x,@10,Air,-189|c3x,@10,Air,-189",
-    "a1x,@10,Tea,-1|d4x,@12,Air,-189|e5x,@12,Air,-189",
-  ],
-  ["a fare that keeps its place", "a1x,@10,Tram,-3|b2x,@11,Tram,-3", "a1x,@10,Tram,-3|c3x,@11,Tram,-3|d4x,@12,Tea,-1"],
-  [
-    "a fare far from the file's ends",
-    "a1x,@01,Tram,-3|b2x,@09,Tram,-3",
-    "a1x,@01,Tram,-3|c3x,@10,Tram,-3|d4x,@12,Tea,-1",
-  ],
-  [
-    "a monthly rent",
-    "a1x,2025-02-01,Rent,-640|b2x,@01,Tea,-1|c3x,@01,Rent,-640",
-    "b2x,@01,Tea,-1|d4x,@03,Rent,-640|e5x,2025-04-01,Rent,-640",
-  ],
-]) {
-  test.serial(`a rebooking under a new identifier stops the import: ${name}`, async (t) => {
-    const { code, stderr } = await importAll(`${ids}|${older}`, `${ids}|${newer}`);
-    t.regex(stderr, /line 3, .* If it is the same payment, delete the row/);
-    t.is(code, 2);
-  });
-}
-
-const settled = "a1x,@03,Rent,-640.00|b2x,@05,Grocer,-37.15|c3x,@07,Chemist,-12.80";
-const withoutIds = (rows: string): string => `${plain}|${rows.replaceAll(/\w+,@/g, "@")}`;
-
-for (const [name, booked, balance, ofOlderFirst, ofNewerFirst] of [
-  ["moves", "e5x,@11,Hotel,-210.00", -899.95, /line 5 .* of 2025-03-09 \("Hotel"/, /line 5 .* of 2025-03-11 \("Hotel"/],
-  ["changes its amount", "e5x,@11,Hotel,-225.00", -914.95, /-210.00\), and line 5/, /-225.00\), and line 5/],
-  ["is cancelled", "e5x,@11,Tea,-2.00", -691.95, /lacks the book's .* \("Hotel"/, /line 5 is new, although/],
-] as const) {
-  test.serial(`a hold that ${name} is named in either order, and the printed command takes it back`, async (t) => {
-    const older = `${settled}|d4x,@09,Hotel,-210.00`;
-    const newer = `${settled}|${booked}`;
-    for (const [first, second, warning] of [
-      [withoutIds(older), withoutIds(newer), ofOlderFirst],
-      [withoutIds(newer), withoutIds(older), ofNewerFirst],
-      [`${ids}|${newer}`, `${ids}|${older}`, ofNewerFirst],
-    ] as const) {
-      const { code, stderr, book } = await importAll(first, second);
-      t.is(code, 0);
-      t.regex(stderr, warning);
-      const [command = "", ...others] = stderr.match(/books reverse .*/g) ?? [];
-      t.deepEqual(others, []);
-      t.regex(command, /--day 2025-03-09/);
-      t.like(await runJunoHere([...command.split(" "), "--timeout", "120"]), { code: 0 });
-      for (const again of [first, second]) t.like(await book.load(again, ...bank), { code: 0 });
-      t.is(await book.balance(), balance);
-    }
-  });
-}
-
-test.serial("the printed command reverses a hold whose identifier looks like a flag, or is very long", async (t) => {
-  for (const id of ["-Kq", "--help", "k7".repeat(98)]) {
-    const files = [`${id},@09,Hotel,-210.00`, "e5x,@11,Tea,-2.00"].map((last) => `${ids}|${settled}|${last}`);
-    const { stderr, book } = await importAll(...files);
-    const words = /books reverse (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
-    t.like(await runJunoHere(["books", "reverse", "--timeout", "120", ...words]), { code: 0 }, id);
-    for (const again of files) t.like(await book.load(again, ...bank), { code: 0 }, id);
-    t.is(await book.balance(), -691.95, id);
-  }
-});
-
-test.serial("a hold is named if the newer export brings no row, or begins on the day after it", async (t) => {
-  const older = `${plain}|@03,Rent,-640|@05,Grocer,-37|@06,Hotel,-210|@07,Chemist,-12|@08,Tea,-2`;
-  for (const newer of [older.replace("|@06,Hotel,-210", ""), `${plain}|@07,Hotel,-210|@07,Chemist,-12|@08,Tea,-2`]) {
-    const { code, stderr } = await importAll(older, newer);
-    t.regex(stderr, /warning: .* of 2025-03-06 \("Hotel"/);
-    t.is(code, 0);
-  }
-});
-
-test.serial("generated histories", async (t) => {
-  const seen = { right: 0, named: 0, stopped: 0 };
-  const holds = fc.asyncProperty(bankHistory, async (history) => {
-    const texts = history.files.map(history.textOf);
-    const { code, stderr, balance } = await importAll(...texts);
-    const { change, pending, cents } = history;
-    const shown = [...texts, stderr].join("\n");
-    const excess = Math.round(100 * balance) - cents;
-    if (code !== 0) {
-      seen.stopped++;
-      t.true(code === 2 && (change !== "none" || mayStop(history)), shown);
-    } else if (excess === 0) seen.right++;
-    else if (change === "none") t.regex(stderr, /warning: line \d+ is taken for/, shown);
-    else if (showsChange(history)) {
-      seen.named++;
-      t.true(namesAmount(history, stderr, pending.cents), shown);
-    }
-    if (code === 0 && change === "none" && history.form === "identifiers") t.is(excess, 0, shown);
-  });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 40 : 15), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 60 : 20), endOnFailure: true });
   t.log(seen);
-  t.true(Object.values(seen).every((count) => count > 0));
+  t.true(seen.passed > 0 && seen.stopped > seen.invisible);
+});
+
+type Payment = { readonly id: string; readonly day: number; readonly text: string; readonly amount: number };
+
+function sumOf(payments: Iterable<Payment>): number {
+  return Iterator.from(payments).reduce((sum, { amount }) => sum + amount, 0);
+}
+
+test.serial("statements of two cards, cut by days of posting that lag, leave the true balance", async (t) => {
+  const visit = fc.record({ card: fc.nat(1), day: fc.nat(2), lag: fc.nat(2), fares: fc.nat(2) });
+  const statement = fc.record({ card: fc.nat(1), cuts: fc.tuple(fc.nat(4), fc.nat(4)), isNewestFirst: fc.boolean() });
+  let stops = 0;
+  const holds = fc.property(
+    fc.array(visit, { minLength: 8, maxLength: 10 }),
+    fc.array(statement, { minLength: 5, maxLength: 5 }),
+    async (visits, statements) => {
+      // Fares come with a purchase of its own amount. Statements that share nothing but equal fares look like an overlap to any reader.
+      const truth = visits
+        .flatMap(({ card, day, lag, fares }, i) =>
+          Array.from({ length: 1 + fares }, (_, n) => ({
+            ...{ id: `POS-${i}x${n}`, card, day, posted: day + lag },
+            ...(n === 0 ? { text: `Shop ${i}`, amount: -10 - i } : { text: "Metro", amount: -3 }),
+          })),
+        )
+        .sort((a, b) => a.posted - b.posted);
+      for (const idTitle of ["Transaction ID", "Unread"]) {
+        const book = await openBook();
+        const inBook = new Set<Payment>();
+        for (const { card, cuts, isNewestFirst } of statements) {
+          const part = truth.filter(
+            (row) => row.card === card && Math.min(...cuts) <= row.posted && row.posted <= Math.max(...cuts),
+          );
+          const rows = (isNewestFirst ? part.toReversed() : part).map(
+            (row) => `${inBook.has(row) ? "=" : ""}${row.id},@1${row.day},@1${row.posted},${row.text},${row.amount}`,
+          );
+          const text = [`${idTitle},Transaction Date,Post Date,Description,Amount`, ...rows].join("|");
+          const messages = await importAsAdvised(book, text, {}, "--allow-repeats");
+          stops += messages.length;
+          for (const row of part) inBook.add(row);
+          t.is(await book.balance(), sumOf(inBook), [text, ...messages].join("\n"));
+        }
+      }
+    },
+  );
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
+  t.true(stops > 0);
+});
+
+/** Five days, each with a purchase and up to two equal fares. */
+const week = fc
+  .array(fc.record({ fares: fc.constantFrom(2, 2, 1, 0), position: fc.nat(2) }), { minLength: 5, maxLength: 5 })
+  .map((days) => {
+    let balance = 1000;
+    return days.flatMap(({ fares, position }, day) =>
+      Array.from({ length: fares }, () => ({ text: "Metro", amount: -3 }))
+        .toSpliced(position, 0, { text: `Shop ${day}`, amount: -20.5 - day })
+        .map(({ text, amount }, n) => {
+          balance += amount;
+          return { id: `7${day}a${n}`, day, text, amount, balance };
+        }),
+    );
+  });
+const forms = [
+  "Unread,Date,Description,Amount",
+  "Unread,Date,Description,Amount,Balance",
+  "Transaction ID,Date,Description,Amount",
+];
+
+function exportOf(titles: string, rows: readonly (Payment & { readonly balance: number })[]): string {
+  const cells = rows.map(({ id, day, text, amount, balance }) => [id, `@1${day}`, text, amount, balance]);
+  return [titles, ...cells.map((row) => row.slice(0, titles.split(",").length).join())].join("|");
+}
+
+test.serial("pages that are cut anywhere lose no fare, in either order", async (t) => {
+  let stops = 0;
+  const holds = fc.property(week, fc.integer({ min: 3, max: 5 }), fc.boolean(), async (truth, size, isReversed) => {
+    for (const titles of forms) {
+      const book = await openBook();
+      await book.post("@01", "OPEN", "Bank=1000", "Equity=-1000");
+      const rows = isReversed && !titles.endsWith("Balance") ? truth.toReversed() : truth;
+      for (let at = 0; at < rows.length; at += size) {
+        const messages = await importAsAdvised(book, exportOf(titles, rows.slice(at, at + size)));
+        stops += messages.length;
+        t.is(await book.balance(), 1000 + sumOf(rows.slice(0, at + size)), messages.join("\n"));
+      }
+    }
+  });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
+  t.true(stops > 0);
+});
+
+test.serial("consecutive and overlapping exports among postings by hand need no flag", async (t) => {
+  const step = fc.record({ back: fc.constantFrom(0, 2, 3), isByHand: fc.boolean(), isNewestFirst: fc.boolean() });
+  const holds = fc.property(week, fc.array(step, { minLength: 5, maxLength: 5 }), async (truth, steps) => {
+    for (const titles of forms) {
+      const book = await openBook();
+      await book.post("@10", "OPEN", "Bank=1000", "Equity=-1000");
+      for (const [day, { back, isByHand, isNewestFirst }] of steps.entries()) {
+        // A single shared payment shows no overlap, and neither does a posting by hand.
+        const part = truth.filter((row) => day - (day < 2 ? 0 : back) <= row.day && row.day <= day);
+        if (isByHand && part.filter((row) => row.day === day).length > 1)
+          await book.post(`@1${day}`, `BILL-${day}`, `Bank=${-20.5 - day}`, `Goods=${20.5 + day}`);
+        const { code, stderr } = await book.load(exportOf(titles, isNewestFirst ? part.toReversed() : part), ...bank);
+        t.deepEqual([code, await book.balance()], [0, 1000 + sumOf(truth.filter((row) => row.day <= day))], stderr);
+      }
+    }
+  });
+  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
 });

@@ -94,11 +94,11 @@ test.serial("every way to ask accepts names, refuses unknown ones, and warns of 
   const asked = (who: string) => `get books["trade", ${who}].code or "none"`;
   for (const one of [client, ledger]) {
     t.like(await one.query("std/books", asked("@north")), { value: "USD" });
-    t.regex((await one.query("std/books", asked('key("north")'))).warnings?.join() ?? "", /write @north$/);
+    t.regex((await one.query("std/books", asked('key("north")'))).warnings?.join() ?? "", /in a call @north$/);
     await t.throwsAsync(one.query("std/books", asked("@south")), { message: /"south" is not a member/ });
   }
   t.regex((await juno("contract", "query", "std/books", asked("@north"))).stdout, /^"USD"/);
-  t.regex((await juno("contract", "query", "std/books", asked('key("north")'))).stderr, /^warning: .*write @north/);
+  t.regex((await juno("contract", "query", "std/books", asked('key("north")'))).stderr, /^warning: .*in a call @north/);
   await juno("contract", "call", "std/books", 'close(Book(@north, "trade"), 2016-03-31)');
   t.true((await client.call("std/books", "close", { args: { book, day: "2016-04-30" } })).ok);
   t.regex((await juno("contract", "policy", 'role(@north, "teller")', "@north-admin")).stdout, /^Policy set/);
@@ -112,7 +112,9 @@ test.serial("a program that signs its own calls can use names, and a cosigner re
   const key = createPrivateKey(readFileSync(at("north-client/key.pem")));
   const signer = { client: 0, sign: async (message: Uint8Array) => sign(null, message, key) };
   const own = openLedger(gateway.url, { signer, genesis: JSON.parse(readFileSync(at("genesis.json"), "utf8")) });
-  t.true((await own.send({ module: "std/books", command: "close", args: { book, day: "2016-05-31" } })).ok);
+  const { interface: module } = await (await fetch(`${gateway.url}/v1/modules/std/books`)).json();
+  const closing = { module: "std/books", command: "close", args: { book, day: "2016-05-31" } };
+  t.true((await own.send(closing, { interface: module })).ok);
   await books("close", "trade", "2016-06-30", "--cosigner", "@north-admin", "--out", at("close.json"));
   t.regex(
     (await juno("contract", "sign", at("close.json"), "--key", at("north-admin/key.pem"))).stdout,
@@ -146,23 +148,21 @@ test.serial("a long posting is listed in full, and its memo cannot control a ter
   t.is(shown, csv.replace("\u001b", "\\u{1b}"));
 });
 
-test.serial("a warning does not get into a downloaded file", async (t) => {
+test.serial("a download with an unknown parameter is refused", async (t) => {
   const files = ["statement?account=Bank&format=csv", "journal?format=csv", "journal?format=hledger"];
   for (const file of files) {
     const url = `${gateway.url}/v1/books/trade/${file}`;
-    const answer = await fetch(`${url}&utm_source=mail`);
-    t.is(answer.status, 200);
-    t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
-    const text = await answer.text();
-    t.is(text, await (await fetch(url)).text(), file);
+    t.like(await (await fetch(`${url}&year=2015`)).json(), { status: 400, code: "malformed" });
+    const text = await (await fetch(url)).text();
     if (file.startsWith("statement")) t.regex(text, /^day,reference,/);
   }
 });
 
-test.serial("after a key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {
+test.serial("after a stolen key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {
   t.timeout(120_000);
   const [old] = (await ledger.books.list({ name: "trade" })).books;
-  await juno("keys", "rotate", "north-client");
+  await juno("keys", "rotate", "north-client", "--stolen");
+  await juno("keys", "reclaim", "north-client");
   await books("post", "trade", "2", "Bank=5", "Sales=-5", "--day", "2016-07-01", "--keeper", "north");
   t.like(await ledger.books.balances("trade", { keeper: "@north" }), { book: { keeper: old?.keeper } });
   t.regex(await books("open", "trade", "--currency", "USD"), /already open/);

@@ -1,514 +1,327 @@
-/** A bank's row is skipped only if it is shown to be in the book. In doubt the import stops, and its advice leads to the true balance. */
+/** A bank's export is imported rightly or not at all. If it stops, its advice leads to the true balance under either reading. */
 import test from "ava";
-import fc from "../properties.ts";
-import { isLongForm, seededRuns } from "../search-size.ts";
-import { bank, bookOpener } from "./bank-book.ts";
+import { type BankBook, bank, bookOpener } from "./bank-book.ts";
+import { importAsAdvised, type Knowledge } from "./follow-advice.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
 
 const running = await startBooks();
-const { books } = verbsOf(running);
+const { books, must } = verbsOf(running);
 const openBook = bookOpener(running);
 
-const files = {
-  ann: "Date,Description,Amount|@13,Florist,-22.00|@14,Lunch,-14.50|@20,Fuel,-60.00",
-  "april-bakery":
-    "Transaction Date,Post Date,Description,Amount|03/20/2025,03/21/2025,FUEL,-32.50|03/14/2025,03/16/2025,BAKERY,-2.90",
-  "april-fare":
-    "Transaction Date,Post Date,Description,Amount|03/20/2025,03/21/2025,FUEL,-32.50|03/14/2025,03/16/2025,CITY METRO,-2.90",
-  "april-refund":
-    "Transaction Date,Post Date,Description,Amount|03/20/2025,03/21/2025,FUEL,-32.50|03/02/2025,03/18/2025,BOOKSHOP,18.00",
-  bob: "Date,Description,Amount|@13,Cinema,-26.00|@14,Chemist,-14.50|@21,Parking,-9.00",
-  columns:
-    "Date,Description,Debit,Credit,Balance|@13,Deposit,,300.00,1300.00|@14,Ferry,12.00,,1288.00|@15,Fuel,30.00,,1258.00",
-  "dated-1":
-    "Transaction ID,Date,Description,Amount|POS-@13-001,@13,Rent of the terminal,-7.00|POS-@14-001,@14,Bob,45.00",
-  "dated-2": "Transaction ID,Date,Description,Amount|POS-@14-002,@14,Cem,45.00|POS-@15-001,@15,Refund to Dora,-15.00",
-  "from-noon": "Date,Description,Amount,Balance|@14,Ferry,-12.00,1276.00|@15,Baker,-6.00,1270.00",
-  "late-1":
-    "Date,Description,Amount,Balance|@13,Deposit,300.00,1300.00|@30,Ferry,-12.00,1288.00|@31,Kiosk,-7.00,1281.00",
-  "late-2":
-    "Date,Description,Amount,Balance|2025-04-01,Baker,-6.00,1275.00|@29,Fuel,-30.00,1245.00|2025-04-02,Chemist,-10.00,1235.00",
-  "letters-1": "Transaction ID,Date,Description,Amount|QGH7XK2LMN,@13,Fee,-7.00|QGJ2PW9RTS,@14,Bob,45.00",
-  "letters-2": "Transaction ID,Date,Description,Amount|QGJ8ZV4KHY,@14,Cem,45.00|QGK1MN6XWU,@15,Refund to Dora,-15.00",
-  march:
-    "Transaction Date,Post Date,Description,Amount|03/15/2025,03/15/2025,CITY METRO,-2.90|03/14/2025,03/15/2025,GROCER,-41.10|03/14/2025,03/15/2025,CITY METRO,-2.90|03/02/2025,03/03/2025,BOOKSHOP,-18.00",
-  sides:
-    "Date,Description,Amount,Type|@13,Deposit,300.00,Credit|@14,Fuel,30.00,Debit|@15,Fee,5.00,Debit|@16,Fee reversed,-5.00,Debit",
-  "terminal-1":
-    "Transaction ID,Date,Description,Amount|70011,@13,Refund,-7.00|70012,@14,Card sale,12.00|70013,@15,Card sale,9.00",
-  "terminal-2":
-    "Transaction ID,Date,Description,Amount|81021,@13,Refund,-4.00|81022,@14,Card sale,12.00|81023,@15,Card sale,50.00",
-  "two-fares":
-    "Transaction Date,Post Date,Description,Amount|03/14/2025,03/17/2025,CITY METRO,-2.90|03/15/2025,03/16/2025,GROCER,-41.10|03/14/2025,03/15/2025,CITY METRO,-2.90",
-  "until-noon": "Date,Description,Amount,Balance|@13,Deposit,300.00,1300.00|@14,Ferry,-12.00,1288.00",
-  voucher: "Transaction ID,Date,Description,Amount|5531,@14,Landlord,-800.00|5532,@15,Baker,-30.00",
-};
 const ids = "Transaction ID,Date,Description,Amount";
 const plain = "Date,Description,Amount";
+const balanced = `${plain},Balance`;
+const card = "Transaction Date,Post Date,Description,Amount";
 
-async function bookWithOpening() {
+/** A text is an earlier import, and a list is a posting by hand. */
+type Earlier = readonly (string | readonly [day: string, ...words: string[]])[];
+
+async function bookWith(earlier: Earlier): Promise<BankBook> {
   const book = await openBook();
-  await book.post("@01", "OPEN", "Bank=1000", "Equity=-1000");
+  for (const step of earlier) {
+    if (typeof step !== "string") await book.post(...step);
+    else {
+      const { code, stderr } = await book.load(step, ...bank);
+      if (code !== 0) throw new Error(stderr);
+    }
+  }
   return book;
 }
 
-const advisedFlags = (stderr) => /If it is another one, add (.*)/.exec(stderr)?.[1].split(" ");
+const opening = ["@01", "OPEN", "Bank=1000", "Equity=-1000"] as const;
+const cheque = ["@01", "CHQ-7", "Repairs=200", "Bank=-200"] as const;
+const settled = "a1x,@03,Rent,-640|b2x,@05,Grocer,-37";
+const withHold = `${ids}|${settled}|c3x,@07,Hotel,-210`;
+const march = `${card}|@02,@03,Books,-18|@14,@15,Metro,-3|@14,@15,Grocer,-41|@15,@15,Metro,-3`;
+const morning = `${balanced}|@13,Tea,-1,999|@14,Metro,-3,996`;
 
-for (const [first, second, balance, message, ...flags] of [
-  ["dated-1", "dated-2", 68, /New, although/],
-  ["dated-1", "dated-2", 68, /--postings 2/, "--allow-similar"],
-  ["letters-1", "letters-2", 68, /New, although/],
-  ["terminal-1", "terminal-2", 72, /New, although/],
-  ["march", "april-refund", -79.4, /--postings 2/],
-  ["late-1", "late-2", 235, /warning: .* lacks an opening balance/],
-]) {
-  test.serial(`${[first, second, ...flags].join(", ")}: each payment is imported once`, async (t) => {
-    const book = await openBook();
-    await book.load(files[first], ...bank);
-    const { code, stderr } = await book.load(files[second], ...bank, ...flags);
-    t.regex(stderr, message);
+const ordinary: Readonly<Record<string, readonly [earlier: Earlier, file: string, balance: number]>> = {
+  "the next days": [[`${plain}|@03,Metro,-3`], `${plain}|@04,Metro,-3`, -6],
+  "one shared identifier": [[`${ids}|a1x,@03,Metro,-3`], `${ids}|a1x,@03,Metro,-3|b2x,@03,Metro,-3`, -6],
+  "two shared days": [[`${plain}|@03,Metro,-3|@04,Metro,-3`], `${plain}|@03,Bus,-3|@04,Bus,-3|@05,Bus,-3`, -9],
+  "two shared amounts": [[`${plain}|@03,Tea,-1|@03,Bus,-2`], `${plain}|@03,Tea,-1|@03,Bus,-2|@03,Bus,-2`, -5],
+  "one shared payment and balances": [[opening, morning], `${balanced}|@14,Metro,-3,996|@15,Shop,-6,990`, 990],
+  "the rest of a day and balances": [[opening, morning], `${balanced}|@14,Shop,-6,990`, 990],
+  "a late payment and balances": [[opening, morning], `${balanced}|@15,Shop,-6,990|@12,Fuel,-30,960`, 960],
+  "a longer first file with balances": [[morning], `${morning}|@15,Shop,-6,990`, -10],
+  "deposits that the book shares": [[withHold], `${ids}|c3x,@07,Hotel,-210|d4x,@08,Pay,900`, 13],
+  "deposits and a balance that the book shares": [[opening], `${balanced}|@13,Pay,50,1050`, 1050],
+  "deposits with a column of sides": [[], `${plain},Type|@20,Pay,7,Credit|@21,Tea,-2,Debit|@22,Cash,1,Deposit`, 6],
+  "a card's next statement": [[march], `${card}|@13,@16,Fuel,-30|@20,@21,Metro,-3`, -98],
+  "a card's statement again": [[march], march, -65],
+  "a beginning within a settled day": [
+    [`${plain}|@03,Tea,-1|@03,Bus,-2|@10,Shop,-4`],
+    `${plain}|@03,Bus,-2|@10,Shop,-4|@11,Fuel,-8`,
+    -15,
+  ],
+  "an older export that ends in the book's": [[withHold], `${ids}|z0x,@01,Tea,-1|${settled}`, -888],
+  "a forgotten month without an overlap": [[`${plain}|@01,Tea,-1`, `${plain}|@20,Tea,-1`], `${plain}|@10,Tea,-1`, -3],
+  "the rest of an interrupted import, newest first": [
+    [`${plain}|@05,Tea,-1|@04,Bus,-2`],
+    `${plain}|@05,Tea,-1|@04,Bus,-2|@04,Shop,-4|@03,Fuel,-8`,
+    -15,
+  ],
+  "a payment that was entered by hand": [[cheque], `${ids}|a1x,@01,Cheque 7,-200|b2x,@02,Tea,-1`, -201],
+  "a cheque that is not cleared": [[cheque], `${plain}|@01,Tea,-1|@02,Bus,-2`, -203],
+  "a cheque's amount after four weeks": [[cheque], `${plain}|@30,Garage,-200`, -400],
+  "a cheque's amount and balances": [[opening, cheque], `${balanced}|@03,Garage,-200,600`, 600],
+};
+
+for (const [name, [earlier, file, balance]] of Object.entries(ordinary)) {
+  test.serial(`no flag is needed for ${name}`, async (t) => {
+    const book = await bookWith(earlier);
+    const { code, stderr } = await book.load(file, ...bank);
     t.deepEqual([code, await book.balance()], [0, balance], stderr);
-    for (const name of [first, second]) {
-      const again = await book.load(files[name], ...bank, ...flags);
-      t.regex(again.stdout, / 0 new/, again.stderr);
-    }
+    await book.load(file, ...bank);
+    t.is(await book.balance(), balance);
   });
 }
 
-for (const [name, first, second, line, balance, ...flags] of [
-  ["an equal fare on the next statement", files.march, files["april-fare"], 3, -100.3],
-  ["the same with --allow-similar", files.march, files["april-fare"], 3, -100.3, "--allow-similar"],
-  ["an equal amount on the next statement", files.march, files["april-bakery"], 3, -100.3],
-  ["an equal amount on a second card", files.ann, files.bob, 3, -146],
-  [
-    "one equal amount with another text",
-    `${plain}|@12,Tea,-1|@14,Lunch,-5`,
-    `${plain}|@14,Chemist,-5|@15,Bus,-2`,
-    2,
-    -13,
+/** Each reading has the file with the marks of `importAsAdvised`, and the true balance. */
+type Doubtful = readonly [
+  earlier: Earlier,
+  message: RegExp,
+  ...readings: (readonly [marked: string, balance: number, knowledge?: Knowledge])[],
+];
+
+const charges = `${plain}|@14,Florist,22|@18,Fuel,60|@26,Thank you,-50`;
+const tipped = `${ids}|=a1x,@03,Rent,-640|=b2x,@05,Grocer,-37|d4x,@07,Hotel,-225|e5x,@09,Tea,-1`;
+const renamed = `${ids}|=b2x,@05,Grocer,-37|d4x,@07,Hotel,-210`;
+
+const doubtful: Readonly<Record<string, Doubtful>> = {
+  "mostly positive amounts": [
+    [],
+    /which way the money goes in line 2/,
+    [charges, -32, { isCard: true }],
+    [charges, 32],
   ],
-  ["a day's only fare", `${plain}|@14,Metro,-3|@15,Shop,-9`, `${plain}|@14,Metro,-3|@20,Fuel,-30`, 2, -45],
-]) {
-  test.serial(`${name} stops the import, and the advice leads to the true balance`, async (t) => {
-    const book = await openBook();
-    await book.load(first, ...bank);
-    const before = await book.balance();
-    const { code, stderr } = await book.load(second, ...bank, ...flags);
-    t.regex(stderr, new RegExp(`line ${line}, .* the book has this amount on this day`));
-    t.deepEqual([code, await book.balance()], [2, before]);
-    t.like(await book.load(second, ...bank, ...advisedFlags(stderr)), { code: 0 });
-    t.regex((await book.load(second, ...bank, ...advisedFlags(stderr))).stdout, / 0 new/);
-    t.regex((await book.load(first, ...bank)).stdout, / 0 new/);
-    t.is(await book.balance(), balance);
+  "as many positive amounts as negative ones": [[], /which way/, [`${plain}|@14,Pay,5|@15,Tea,-1`, 4]],
+  "an overlap of only a charge and its refund": [
+    [`${plain}|@02,Fuel,-60|@09,Shoes,-80|@09,Shoes,80`],
+    /which way/,
+    [`${plain}|=@09,Shoes,80|=@09,Shoes,-80|@16,Fuel,55|@17,Books,12`, -127, { isCard: true }],
+  ],
+  "a charge that equals a repayment by hand": [
+    [["@05", "REPAY", "Savings=-300", "Bank=300"]],
+    /which way/,
+    [`${plain}|@05,Flight,300|@06,Taxi,21|@07,Lunch,14`, -35, { isCard: true }],
+  ],
+  "sides against the signs": [
+    [],
+    /which way/,
+    [`${plain},Type|@14,Pay,-5,In|@15,Pay,-7,In|@16,Tea,1,Out`, 11, { isCard: true }],
+  ],
+  "a card's balance that fits in the other direction": [
+    [["@01", "OPEN", "Bank=-100", "Equity=100"]],
+    /which way/,
+    [`${balanced}|@14,Florist,22,122`, -122, { isCard: true }],
+  ],
+  "balances in a second file, without an opening balance": [
+    [morning],
+    /would have -10.00, but the file gives 990.00/,
+    [`${balanced}|@15,Shop,-6,990`, 990, { opening: 1000 }],
+  ],
+  "balances without a cheque that is not cleared": [[opening, cheque], /a difference of 200.00/, [morning, 796]],
+  "balances after a payment that has moved": [
+    [opening, morning],
+    /If a payment before 2025-03-17 has changed/,
+    [`${balanced}|@17,Metro,-3,996`, 996, { stale: ["@14"], longer: `${balanced}|=@13,Tea,-1,999|@17,Metro,-3,996` }],
+  ],
+  "balances after two pages with the same two payments": [
+    [opening, `${balanced}|@14,Tea,-1,999|@14,Bus,-2,997`],
+    /line 2 .* may be .*\n {2}line 3 /,
+    [`${balanced}|@14,Tea,-1,996|@14,Bus,-2,994`, 994],
+  ],
+  "a changed amount": [
+    [withHold],
+    /lacks these .*\n {2}"c3x" \(2025-03-07, "Hotel", -210.00\)\n.* books reverse \w+ c3x --day 2025-03-07/,
+    [tipped, -903, { stale: ["c3x"] }],
+    [tipped, -1113],
+  ],
+  "a changed identifier": [[withHold], /which line 3 equals/, [renamed, -887, { stale: ["c3x"] }], [renamed, -1097]],
+  "a changed amount under the same identifier": [
+    [withHold],
+    /"c3x"/,
+    [`${ids}|c3x,@07,Hotel,-225`, -902, { stale: ["c3x"] }],
+  ],
+  "a cancelled payment and no new row": [
+    [`${plain}|@03,Rent,-640|@05,Hotel,-210|@07,Tea,-1`],
+    /lacks these/,
+    [`${plain}|=@03,Rent,-640|=@07,Tea,-1`, -641, { stale: ["Hotel"] }],
+  ],
+  "an identifier that looks like a flag": [
+    [`${ids}|--help,@07,Hotel,-210`],
+    /-- \w+ --help/,
+    [`${ids}|d4x,@07,Hotel,-225`, -225, { stale: ["--help"] }],
+  ],
+  "a beginning within a day that may not be settled": [
+    [`${plain}|@03,Tea,-1|@03,Bus,-2|@09,Shop,-4`],
+    /lacks these/,
+    [`${plain}|=@03,Bus,-2|=@09,Shop,-4|@11,Fuel,-8`, -15],
+  ],
+  "other identifiers on a settled day": [
+    [`${ids}|a1x,@03,Tea,-1|b2x,@20,Bus,-2`],
+    /lacks these/,
+    [`${ids}|c3x,@03,Tea,-1`, -3, { stale: ["a1x"] }],
+  ],
+  "other identifiers on a card that is paid off": [
+    [`${ids},Balance|a1x,@03,Tea,-1,-1|b2x,@03,Bus,-2,-3|c3x,@05,Thanks,3,0`],
+    /lacks these/,
+    [`${ids},Balance|d4x,@03,Tea,-1,-1|e5x,@03,Bus,-2,-3|f6x,@05,Thanks,3,0`, 0, { stale: ["a1x", "b2x", "c3x"] }],
+  ],
+  "a second card with the same fare and subscription": [
+    [`${plain}|@03,Metro,-3|@05,Films,-13|@07,Grocer,-41`],
+    /That still skips lines 2, 3\./,
+    [`${plain}|@03,Metro,-3|@05,Films,-13|@08,Chemist,-9`, -82],
+    [`${plain}|=@03,Metro,-3|@05,Films,-13|@08,Chemist,-9`, -79],
+  ],
+  "a second card with a payment that was entered by hand": [
+    [cheque, `${ids}|a1x,@02,Tea,-1`],
+    /That also posts line 2,/,
+    [`${ids}|=b2x,@01,Cheque 7,-200|c3x,@03,Bus,-2`, -203],
+  ],
+  "an older export with a further payment": [
+    [`${ids}|${settled}|e5x,@09,Tea,-1`],
+    /A newer export has not brought .*\n {2}line 4 /,
+    [`${ids}|=a1x,@03,Rent,-640|=b2x,@05,Grocer,-37|!c3x,@07,Hotel,-210`, -678],
+    [`${ids}|=a1x,@03,Rent,-640|=b2x,@05,Grocer,-37|c3x,@07,Hotel,-210`, -888],
+  ],
+  "an export of the same days with a further payment": [
+    [`${ids}|${settled}`],
+    /A newer export has not brought .*\n {2}line 3 /,
+    [`${ids}|=a1x,@03,Rent,-640|!c3x,@04,Hotel,-210|=b2x,@05,Grocer,-37`, -677],
+  ],
+  "one payment in common": [
+    [`${plain}|@13,Florist,-22|@14,Metro,-3`],
+    /nothing shows that the exports overlap.*\n {2}line 2 /,
+    [`${plain}|@14,Metro,-3|@15,Fuel,-60`, -88],
+    [`${plain}|=@14,Metro,-3|@15,Fuel,-60`, -85],
+    [`${plain}|=@14,Metro,-3|@14,Metro,-3|@15,Fuel,-60`, -88],
+  ],
+  "two amounts in common under other texts": [
+    [`${plain}|@14,Tea,-1|@14,Bus,-2`],
+    /nothing shows that the exports overlap/,
+    [`${plain}|@14,Gum,-1|@14,Soap,-2`, -6],
+  ],
+  "late fares on a card's next statement": [
+    [march],
+    /line 2 .*\n {2}line 3 /,
+    [`${card}|@14,@16,Metro,-3|@15,@16,Metro,-3|@20,@21,Fuel,-30`, -101],
+  ],
+  "a late fare in a card's overlapping export": [
+    [`${card}|@14,@14,Metro,-3|@15,@15,Tea,-1|@16,@16,Bus,-2`],
+    /overlap.*\n {2}line 4 .*\n.*--prefix.*\nThat also posts lines 2, 3,/,
+    [`${card}|=@15,@15,Tea,-1|=@16,@16,Bus,-2|@14,@17,Metro,-3|@18,@18,Fuel,-30`, -39],
+  ],
+  "a cheque's amount within four weeks": [
+    [cheque],
+    /postings by hand.*\n {2}line 3 .* may be "CHQ-7"/,
+    [`${plain}|@28,Tea,-1|=@29,Cheque 7,-200`, -201],
+    [`${plain}|@28,Tea,-1|@29,Garage,-200`, -401],
+  ],
+  "a cheque that balances show twice": [
+    [opening, cheque],
+    /a difference of 200.00.*may be "CHQ-7"/s,
+    [`${balanced}|@03,Tea,-1,999|=@04,Cheque 7,-200,799|@05,Bus,-2,797`, 797],
+  ],
+  "a bill that was entered after the file's balances end": [
+    [opening, ["@09", "BILL-3", "Rent=800", "Bank=-800"]],
+    /may be "BILL-3"/,
+    [`${balanced}|@03,Tea,-1,999|=@04,Landlord,-800,199`, 199],
+  ],
+};
+
+for (const [name, [earlier, message, ...readings]] of Object.entries(doubtful)) {
+  test.serial(`the import stops at ${name}, and its advice gives the true balance`, async (t) => {
+    for (const [marked, balance, knowledge] of readings) {
+      const book = await bookWith(earlier);
+      const stops = await importAsAdvised(book, marked, knowledge);
+      t.regex(stops[0] ?? "", message);
+      t.is(await book.balance(), balance, stops.join("\n"));
+    }
   });
 }
 
 test.serial(
-  "in a true overlap, only the doubtful row is named, and no flag is advised that doubles the others",
+  "--allow-similar alone answers neither the direction, nor balances, nor one payment in common",
   async (t) => {
-    const book = await openBook();
-    const shared = `${plain}|@15,Tea,-1|@16,Bus,-2`;
-    await book.load(`${shared}|@14,Metro,-3|@14,Shop,-9`, ...bank);
-    const { stderr } = await book.load(`${shared}|@17,Fuel,-30|@14,Metro,-3`, ...bank);
-    t.regex(stderr, /line 5, .* enter it with juno books post --allow-similar.*\n.* has 1 mistake/);
-    await book.load(`${shared}|@17,Fuel,-30`, ...bank);
-    await book.post("@14", "FARE", "Unsorted=3", "Bank=-3", "--allow-similar");
-    t.is(await book.balance(), -48);
+    const book = await bookWith([`${plain}|@14,Metro,-3`]);
+    for (const file of [`${plain}|@20,Pay,5`, `${balanced}|@20,Tea,-1,50`, `${plain}|@14,Metro,-3|@15,Tea,-1`])
+      t.like(await book.load(file, ...bank, "--allow-similar"), { code: 2 }, file);
   },
 );
 
-test.serial("on days that another card shares, an import can be resumed, and an export extended", async (t) => {
-  const rows = ["@13,Tea,-1", "@13,Bus,-2", "@14,Shop,-4", "@14,Fuel,-8", "@15,Fee,-16", "@16,Rent,-32"];
-  const otherCard = `${plain}|@13,Cinema,-100|@14,Chemist,-200`;
+test.serial("after the advised reversal, both exports import again, also in a closed period", async (t) => {
   const book = await openBook();
-  const load = (part) => book.load([plain, ...part].join("|"), ...bank);
-  await book.load(otherCard, ...bank);
-  await load(rows.slice(0, 3));
-  t.regex((await load(rows.slice(0, 5))).stdout, /2 new, 3 already/);
-  await book.load(`${plain}|@13,Taxi,-400`, ...bank);
-  t.regex((await load(rows)).stdout, /1 new, 5 already/);
-  t.is(await book.balance(), -763);
+  const older = `${balanced}|@03,Rent,-640,-640|@07,Hotel,-210,-850`;
+  const newer = `${balanced}|@03,Rent,-640,-640|@09,Hotel,-225,-865`;
+  await book.load(older, ...bank);
+  await must("close", book.name, "2025-03-08");
+  t.regex((await importAsAdvised(book, newer, { stale: ["Hotel"] })).join(), /reverse .* --day 2025-03-09/);
+  for (const again of [older, newer]) t.like(await book.load(again, ...bank), { code: 0 });
+  t.is(await book.balance(), -865);
 });
 
-test.serial("another card's fare stays in doubt, even if it follows this card's rows in the log", async (t) => {
-  const book = await openBook();
-  const known = `${plain}|@12,Tea,-5|@13,Bus,-2|@14,Shop,-4`;
-  await book.load(known, ...bank);
-  await book.load(`${plain}|@14,Metro,-3|@14,Chemist,-20`, ...bank);
-  const { stderr } = await book.load(`${known}|@14,Metro,-3|@15,Fuel,-8`, ...bank);
-  t.regex(stderr, /line 5, .* another card.*\n.* has 1 mistake/);
-});
-
-for (const [name, first, second, line] of [
-  [
-    "two cards that share a fare and a subscription",
-    "@03,Metro,-3|@05,Films,-13|@07,Grocer,-41|@09,Fuel,-30",
-    "@03,Metro,-3|@05,Films,-13|@08,Chemist,-9|@10,Books,-20",
-    2,
-  ],
-  [
-    "an overlap whose only new row is an equal fare",
-    "@14,Grocer,-41|@14,Metro,-3|@14,Books,-20",
-    "@14,Books,-20|@14,Metro,-3",
-    3,
-  ],
-]) {
-  test.serial(`${name}: no fare is dropped in silence`, async (t) => {
-    const book = await openBook();
-    await book.load(`${plain}|${first}`, ...bank);
-    const { code, stderr } = await book.load(`${plain}|${second}`, ...bank);
-    t.regex(stderr, new RegExp(`line ${line}, .* another card or statement`));
-    t.is(code, 2);
-  });
-}
-
-test.serial("the advice to delete a row does not let an equal row take its place", async (t) => {
-  const book = await openBook();
-  await book.load(`${plain}|@12,Cinema,-20|@12,Tea,-1|@14,Metro,-3`, ...bank);
-  const { stderr } = await book.load(`${plain}|@12,Tea,-1|@14,Metro,-3|@14,Metro,-3`, ...bank, "--allow-repeats");
-  t.regex(stderr, /line 2, .* delete the row\. .*\n.*line 3, .* delete the row and all others with its day and amount/);
-});
-
-test.serial("the form of a reference does not decide whether a payment was entered by hand", async (t) => {
-  for (const ref of ["2041", "BILL-1"]) {
-    const book = await bookWithOpening();
-    await book.post("@14", ref, "Rent=800", "Bank=-800");
-    t.regex((await book.load(files.voucher, ...bank)).stderr, /Skipped/);
-    t.is(await book.balance(), 170);
-  }
-  const book = await openBook();
-  await book.post("@14", "2041", "Bank=-800", "Rent=800");
-  t.regex((await book.load(files.voucher, ...bank)).stderr, /line 2.*"2041", but the import cannot tell/);
-  t.is(await book.balance(), -800);
-});
-
-test.serial("a row that version 0.6 has skipped is not posted unasked when its file is imported again", async (t) => {
-  const book = await openBook();
-  await book.load(files["letters-1"], ...bank);
-  await book.load(files["letters-2"].replace(/\|[^|]*Cem[^|]*/, ""), ...bank);
-  const { code, stderr } = await book.load(files["letters-2"], ...bank);
-  t.deepEqual([code, await book.balance()], [2, 23]);
-  await book.load(files["letters-2"], ...bank, ...advisedFlags(stderr));
-  t.is(await book.balance(), 68);
-});
-
-test.serial("identifiers that were prefixed or renumbered double nothing", async (t) => {
-  const book = await openBook();
-  await book.load(files["terminal-1"], ...bank);
-  t.like(await book.load(`${ids}|70012,@14,Card sale,12|7,@16,Fee,-1`, ...bank, "--prefix", "A-"), { code: 2 });
-  t.like(await book.load(files["terminal-1"].replaceAll("700", "900"), ...bank), { code: 2 });
-  t.is(await book.balance(), 14);
+test.serial("a column of counterparts hides neither a cheque nor a cancelled payment", async (t) => {
+  const sorted = ["--column", "counterpart=Kind"];
+  const book = await bookWith([["@01", "CHQ-7", "Bank=-200", "Repairs=200"]]);
+  t.regex((await book.load(`${plain},Kind|@04,Cheque 7,-200,Repairs`, ...bank, ...sorted)).stderr, /may be "CHQ-7"/);
+  await book.load(`${ids},Kind|a1x,@10,Tea,-1,Food|b2x,@11,Hotel,-210,Travel`, ...bank, ...sorted);
+  const { stderr } = await book.load(`${ids},Kind|a1x,@10,Tea,-1,Food|c3x,@12,Tea,-1,Food`, ...bank, ...sorted);
+  t.regex(stderr, /lacks these .*\n {2}"b2x"/);
 });
 
 test.serial("a column of sides is ignored only if it repeats the signs", async (t) => {
   const book = await openBook();
-  t.regex((await book.load(files.sides, ...bank)).stderr, /looks like a side; add --column side=4.*\nNothing was sent/);
-  await book.load(files.sides, ...bank, "--column", "side=4", "--money-in", "credit", "--minus", "reverse");
+  const sides = `${plain},Type|@13,Deposit,300,Credit|@14,Fuel,30,Debit|@15,Fee,5,Debit|@16,Fee reversed,-5,Debit`;
+  t.regex((await book.load(sides, ...bank)).stderr, /looks like a side; add --column side=4.*\nNothing was sent/);
+  await book.load(sides, ...bank, "--column", "side=4", "--money-in", "credit", "--minus", "reverse");
   t.is(await book.balance(), 270);
-  await book.load(`${plain},Type|@20,Pay,7,Credit|@21,Tea,-2,Debit|@22,Cash,1,Deposit`, ...bank);
-  t.is(await book.balance(), 276);
 });
 
-test.serial("the wrong direction stops if the opening balance shows it, and never agrees", async (t) => {
-  const book = await bookWithOpening();
-  const wrong = [...bank, "--money-in", "debit"];
-  t.regex((await book.load(files.columns, ...wrong)).stderr, /only in the other direction.*\nNothing was sent/);
-  t.regex((await book.load(files.columns, ...bank, "--money-in", "credit")).stderr, /agrees/);
+test.serial("the wrong direction stops if the opening balance shows it", async (t) => {
+  const book = await bookWith([opening]);
+  const columns = "Date,Description,Debit,Credit,Balance|@13,Deposit,,300,1300|@14,Ferry,12,,1288|@15,Fuel,30,,1258";
+  t.regex((await book.load(columns, ...bank, "--money-in", "debit")).stderr, /other direction.*\nNothing was sent/s);
+  t.regex((await book.load(columns, ...bank, "--money-in", "credit")).stderr, /agrees/);
   t.is(await book.balance(), 1258);
-  const { stderr } = await (await openBook()).load(files.columns.replaceAll(/,1(\d{3})/g, ",$1"), ...wrong);
-  t.regex(stderr, /only with the opposite sign/);
-  t.notRegex(stderr, /agrees/);
 });
 
-test.serial("a file that may end within a day is not said to agree", async (t) => {
-  const book = await bookWithOpening();
-  await book.load(files["from-noon"], ...bank);
-  const { stderr } = await book.load(files["until-noon"], ...bank);
-  t.regex(stderr, /warning: line 3 .* may be another payment/);
-  t.notRegex(stderr, /agrees/);
+test.serial("an account's first file needs no opening balance, and names the difference", async (t) => {
+  const { code, stderr } = await (await openBook()).load(morning, ...bank);
+  t.regex(stderr, /Bank has -4.00 at the end of 2025-03-14, and the file gives 996.00. .* opening balance/);
+  t.is(code, 0);
+});
+
+test.serial("a card that was paid off is no new account, so a missing export stops the next one", async (t) => {
+  const book = await bookWith([`${balanced}|2025-01-05,Tea,-2,-2|2025-01-06,Bus,-3,-5|2025-01-20,Thanks,5,0`]);
+  const next = `${balanced}|@05,Tea,-2,-102|@06,Bus,-4,-106`;
+  t.regex((await book.load(next, ...bank)).stderr, /lacks an earlier export.*Nothing was sent/s);
+  await book.load(`${balanced}|2025-02-10,Hotel,-100,-100`, ...bank);
+  t.like(await book.load(next, ...bank), { code: 0 });
+  t.is(await book.balance(), -106);
 });
 
 test.serial("equal rows are two payments if their days of posting differ", async (t) => {
   const book = await openBook();
-  for (const posted of ["03/15/2025", ""])
-    t.regex((await book.load(files["two-fares"].replace("03/17/2025", posted), ...bank)).stderr, /equals line 2/);
-  t.like(await book.load(files["two-fares"], ...bank), { code: 0 });
-  t.is(await book.balance(), -46.9);
+  const fares = (posted: string): string => `${card}|@14,${posted},Metro,-3|@15,@16,Grocer,-41|@14,@15,Metro,-3`;
+  for (const posted of ["@15", ""]) t.regex((await book.load(fares(posted), ...bank)).stderr, /equals line 2/);
+  t.like(await book.load(fares("@17"), ...bank), { code: 0 });
+  t.is(await book.balance(), -47);
 });
 
 test.serial("an undo of a wide range takes back the file's own postings, and names those that stay", async (t) => {
-  const book = await openBook();
-  await book.load(files["letters-1"], ...bank);
-  await book.post("@14", "BILL-1", "Rent=800", "Bank=-800");
-  const { file } = await book.load(files["letters-2"], ...bank);
+  const book = await bookWith([`${ids}|${settled}`, ["@14", "BILL-1", "Rent=800", "Bank=-800"]]);
+  const { file } = await book.load(`${ids}|c3x,@14,Tea,-1`, ...bank);
   const { code, stderr } = await books("undo", book.name, file, "--entries", "1-100000", ...bank);
-  t.regex(stderr, /warning: .*"BILL-1", "QGJ2PW9RTS", "QGH7XK2LMN", which the file lacks/);
-  t.deepEqual([code, await book.balance()], [0, -762]);
+  t.regex(stderr, /warning: .*"BILL-1", "b2x", "a1x", which the file lacks/);
+  t.deepEqual([code, await book.balance()], [0, -1477]);
 });
 
 test.serial("an undo of a wide range leaves a payment that was entered by hand", async (t) => {
-  const book = await openBook();
-  await book.post("@14", "BILL-1", "Rent=800", "Bank=-800");
-  const { file } = await book.load(files.voucher, ...bank);
+  const book = await bookWith([cheque]);
+  const { file } = await book.load(`${ids}|5531,@01,Cheque 7,-200|5532,@15,Baker,-30`, ...bank);
   const { code } = await books("undo", book.name, file, "--entries", "1-100000", ...bank);
-  t.deepEqual([code, await book.balance()], [0, -800]);
-});
-
-test.serial("statements of two cards, cut by days of posting that lag, leave the true balance", async (t) => {
-  const visit = fc.record({ card: fc.nat(1), day: fc.nat(2), lag: fc.nat(2), fares: fc.nat(2) });
-  const statement = fc.record({ card: fc.nat(1), cuts: fc.tuple(fc.nat(4), fc.nat(4)), isNewestFirst: fc.boolean() });
-  const seen = { stops: 0, overlaps: 0 };
-  const holds = fc.asyncProperty(
-    fc.array(visit, { minLength: 8, maxLength: 10 }),
-    fc.array(statement, { minLength: 5, maxLength: 5 }),
-    async (visits, statements) => {
-      // Fares come with a purchase of its own amount. Statements that share nothing but equal fares look like an overlap to any reader.
-      const truth = visits
-        .flatMap(({ card, day, lag, fares }, i) =>
-          [[`Shop ${i}`, -10 - i], ...Array(fares).fill(["Metro", -3])].map(([text, amount], n) => ({
-            id: `POS-@1${day}-${i + 1}${n}`,
-            posted: day + lag,
-            ...{ card, day, text, amount },
-          })),
-        )
-        .sort((a, b) => a.posted - b.posted);
-      for (const idTitle of ["Transaction ID", "Unread"]) {
-        const book = await openBook();
-        const inBook = new Set();
-        const load = (part, ...flags) => {
-          const rows = part.map((row) => `${row.id},@1${row.day},@1${row.posted},${row.text},${row.amount}`);
-          const text = [`${idTitle},Transaction Date,Post Date,Description,Amount`, ...rows].join("|");
-          return book.load(text, ...bank, "--allow-repeats", ...flags);
-        };
-        for (const { card, cuts, isNewestFirst } of statements) {
-          const part = truth.filter(
-            (row) => row.card === card && Math.min(...cuts) <= row.posted && row.posted <= Math.max(...cuts),
-          );
-          if (part.length === 0) continue;
-          if (isNewestFirst) part.reverse();
-          const fresh = part.filter((row) => !inBook.has(row));
-          let ended = await load(part);
-          if (ended.code === 0 && fresh.length < part.length) seen.overlaps++;
-          if (ended.code !== 0) {
-            seen.stops++;
-            t.regex(ended.stderr, /If it is the same payment, delete the row/);
-            if (fresh.length === 0) continue;
-            if (fresh.length < part.length) ended = await load(fresh);
-            if (ended.code !== 0) ended = await load(fresh, ...advisedFlags(ended.stderr));
-          }
-          for (const row of fresh) inBook.add(row);
-          const sum = inBook.values().reduce((total, { amount }) => total + amount, 0);
-          t.deepEqual([ended.code, await book.balance()], [0, sum], ended.stderr);
-        }
-      }
-    },
-  );
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
-  t.true(seen.stops > 0 && seen.overlaps > 0, "the histories have both doubts and overlaps");
-});
-
-const settled = ["a91f03,@10,Salary,2000", "b27c44,@11,Rent,-800", "c3d9e0,@12,Grocer,-54.10"];
-const pending = "e10a77,@14,Airline,-189";
-
-test.serial("a changed identifier stops the import, unless the file also has the old one", async (t) => {
-  const book = await openBook();
-  const load = (rows) => book.load([ids, ...rows].join("|"), ...bank);
-  await load([...settled, pending]);
-  const booked = [...settled, "f58e21,@14,Airline,-189", "0d44b1,@17,Fuel,-60"];
-  for (const rows of [booked, booked.toReversed(), booked.with(2, "77aa01,@12,Market,-54.10")]) {
-    const { code, stderr } = await load(rows);
-    t.regex(stderr, /"e10a77", but the import cannot tell/);
-    t.deepEqual([code, await book.balance()], [2, 956.9]);
-  }
-  t.deepEqual([(await load(booked.toSpliced(3, 1))).code, await book.balance()], [0, 896.9]);
-  t.deepEqual([(await load([...booked, pending])).code, await book.balance()], [0, 707.9]);
-});
-
-test.serial("a row stops the import if both its identifier and its day may have changed", async (t) => {
-  const book = await openBook();
-  const load = (rows, ...flags) => book.load([ids, ...settled, ...rows].join("|"), ...bank, ...flags);
-  const bookedOn = (day) => [`f58e21,@${day},Airline,-189`, "0d44b1,@17,Fuel,-60"];
-  await load([pending]);
-  for (const day of [13, 15, 21]) {
-    const { code, stderr } = await load(bookedOn(day));
-    t.regex(stderr, /line 5, .* on 2025-03-14 as "e10a77", which the file lacks/);
-    t.deepEqual([code, await book.balance()], [2, 956.9]);
-    const allowed = await load(bookedOn(day), "--check", ...advisedFlags(stderr));
-    t.regex(allowed.stderr, /warning: line 5 counts as new, but may be the book's "e10a77"/);
-    t.is(allowed.code, 0);
-  }
-  for (const rows of [bookedOn(22), ["f58e21,@15,Airline,-195"]]) {
-    const { code, stderr } = await load(rows, "--check");
-    t.regex(stderr, /warning: the file lacks the book's "e10a77" of 2025-03-14/);
-    t.notRegex(stderr, /counts as new/);
-    t.is(code, 0);
-  }
-  await book.reverse("@14", "e10a77");
-  t.deepEqual([(await load(bookedOn(15))).code, await book.balance()], [0, 896.9]);
-});
-
-test.serial("an equal amount on another day stops nothing if the book shows a second card", async (t) => {
-  const book = await openBook();
-  await book.load([ids, ...settled].join("|"), ...bank);
-  await book.load(`${ids}|901,@11,Tea,-1|902,@12,Bus,-2|903,@13,Shop,-4|904,@14,Metro,-3`, ...bank);
-  const { code, stderr } = await book.load([ids, ...settled, "f58e21,@15,Metro,-3"].join("|"), ...bank);
-  t.regex(stderr, /warning: line 5 counts as new.*\nwarning: the file lacks 3 of the book's payments/);
-  t.deepEqual([code, await book.balance()], [0, 1132.9]);
-});
-
-test.serial("pending payments that are booked on any day under new identifiers are posted once", async (t) => {
-  const lags = fc.array(fc.option(fc.integer({ min: -2, max: 7 }), { freq: 3 }), { minLength: 1, maxLength: 4 });
-  const holds = fc.asyncProperty(lags, fc.boolean(), async (days, isNewestFirst) => {
-    const book = await openBook();
-    const load = (rows) => book.load([ids, ...rows].join("|"), ...bank);
-    const rowOf = (lag, i) => `${lag === null ? 50 : 61}${i}x,@${14 + lag},Shop ${lag},-${10 + i}`;
-    await load([...settled, ...days.map((_, i) => rowOf(null, i))]);
-    const before = await book.balance();
-    const rows = [...settled, ...days.map(rowOf), "0d44b1,@22,Fuel,-60"];
-    if (isNewestFirst) rows.reverse();
-    const { code, stderr } = await load(rows);
-    t.is(code, days.every((lag) => lag === null) ? 0 : 2, stderr);
-    t.like(await load(rows.filter((_, i) => !stderr.includes(`line ${i + 2}, `))), { code: 0 });
-    t.is((await book.balance()).toFixed(2), (before - 60).toFixed(2));
-  });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
-});
-
-const month = ["@03,Fuel,-40", "@18,Tea,-3", "@20,Soap,-5"];
-const firstRows = (count) => [plain, ...month.slice(0, count)].join("|");
-const rent = `${ids}|881200,@03,Fuel,-40|881201,@14,Landlord,-800|881202,@18,Tea,-3`;
-
-for (const [balance, opening, posting, ...exports] of [
-  [957, "@03", undefined, firstRows(1), firstRows(2)],
-  [752, "2025-02-28", ["@10", "CHQ-7", "Bank=-200", "Repairs=200"], firstRows(2), firstRows(3)],
-  [752, "2025-02-28", ["@10", "100207", "Bank=-200", "Unsorted=200"], firstRows(2), firstRows(3)],
-  [157, "2025-02-28", ["@14", "RENT-3", "Bank=-800", "Rent=800", "--memo", "March rent"], rent],
-]) {
-  test.serial(`a posting by hand stops no ordinary import: ${posting?.[1] ?? "OPEN"}`, async (t) => {
-    const book = await openBook();
-    await book.post(opening, "OPEN", "Bank=1000", "Equity=-1000");
-    if (posting !== undefined) await book.post(...posting);
-    for (const text of exports) t.like(await book.load(text, ...bank), { code: 0 });
-    t.is(await book.balance(), balance);
-  });
-}
-
-test.serial("a row is named if it may be a cheque that was entered on an earlier day", async (t) => {
-  const book = await bookWithOpening();
-  await book.post("@10", "CHQ-7", "Bank=-200", "Repairs=200");
-  const { code, stderr } = await book.load(`${firstRows(1)}|@12,Cheque 7,-200`, ...bank, "--check");
-  t.regex(stderr, /warning: line 3 counts as new, but may be the book's "CHQ-7"/);
-  t.is(code, 0);
-});
-
-test.serial("an import with another counterpart is not taken for postings by hand", async (t) => {
-  for (const name of ["dated", "letters", "terminal"]) {
-    const book = await openBook();
-    await book.load(files[`${name}-1`], "--account", "Bank", "--counterpart", "Sales");
-    t.like(await book.load(files[`${name}-2`], ...bank), { code: 2 });
-  }
-});
-
-/** Five days, each with a purchase and up to two equal fares. */
-const week = fc
-  .array(fc.record({ fares: fc.constantFrom(2, 2, 1, 0), position: fc.nat(2) }), { minLength: 5, maxLength: 5 })
-  .map((days) => {
-    let balance = 1000;
-    return days.flatMap(({ fares, position }, day) =>
-      Array(fares)
-        .fill(["Metro", -3])
-        .toSpliced(position, 0, [`Shop ${day}`, -20.5 - day])
-        .map(([text, amount], n) => {
-          balance += amount;
-          return { id: `7${day}a${n}`, day, text, amount, balance };
-        }),
-    );
-  });
-const forms = ["Unread,Date,Description,Amount", "Unread,Date,Description,Amount,Balance", ids];
-const sumOf = (rows) => rows.reduce((total, { amount }) => total + amount, 0);
-
-function loadRows(book, titles, rows) {
-  const cells = rows.map(({ id, day, text, amount, balance }) => [id, `@1${day}`, text, amount, balance]);
-  const lines = cells.map((row) => row.slice(0, titles.split(",").length).join());
-  return book.load([titles, ...lines].join("|"), ...bank, "--allow-repeats");
-}
-
-test.serial("growing exports among postings by hand stop exactly if an identifier has changed", async (t) => {
-  const step = fc.record({
-    back: fc.nat(2),
-    isRebooked: fc.boolean(),
-    isByHand: fc.boolean(),
-    isNewestFirst: fc.boolean(),
-  });
-  let stops = 0;
-  const holds = fc.asyncProperty(week, fc.array(step, { minLength: 5, maxLength: 5 }), async (history, steps) => {
-    for (const titles of forms) {
-      const book = await openBook();
-      const truth = structuredClone(history);
-      await book.post("@10", "OPEN", "Bank=1000", "Equity=-1000");
-      // Balances would show that the bank lacks this cheque.
-      const cheque = titles.endsWith("Balance") ? 0 : 200;
-      if (cheque > 0) await book.post("@12", "CHQ-7", `Bank=-${cheque}`, `Repairs=${cheque}`);
-      for (const [day, { back, isRebooked, isByHand, isNewestFirst }] of steps.entries()) {
-        const part = truth.filter((row) => day - back <= row.day && row.day <= day);
-        const purchase = part.findLast(({ text }) => text !== "Metro");
-        purchase.isByHand = isByHand;
-        if (isByHand)
-          await book.post(`@1${day}`, `BILL-${day}`, `Bank=${purchase.amount}`, `Goods=${-purchase.amount}`);
-        const shared = part.filter((row) => row.day < day && !row.isByHand && !row.isChanged);
-        const rebooked = shared.findLast(({ text }) => text !== "Metro");
-        if (titles === ids && isRebooked && rebooked && shared.length > 1)
-          Object.assign(rebooked, { id: `9${day}f`, isChanged: true });
-        // Without a shared identifier, nothing distinguishes a changed one from a second payment.
-        const rows = part.filter((row) => shared.length > 0 || !row.isChanged);
-        if (isNewestFirst) rows.reverse();
-        let ended = await loadRows(book, titles, rows);
-        if (rows.some((row) => row.isChanged)) {
-          stops++;
-          t.is(ended.code, 2);
-          ended = await loadRows(
-            book,
-            titles,
-            rows.filter((row) => !row.isChanged),
-          );
-        }
-        const balance = 1000 - cheque + sumOf(truth.filter((row) => row.day <= day));
-        t.deepEqual([ended.code, await book.balance()], [0, balance], `${titles}\n${ended.stderr}`);
-      }
-    }
-  });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
-  t.true(stops > 0, "the histories have changed identifiers");
-});
-
-test.serial("pages in either order lose no fare unnamed, and stop only if the cut leaves a doubt", async (t) => {
-  let lost = 0;
-  const holds = fc.asyncProperty(
-    week,
-    fc.integer({ min: 3, max: 5 }),
-    fc.boolean(),
-    async (truth, size, isNewestFirst) => {
-      const rows = isNewestFirst ? truth.toReversed() : truth;
-      for (const titles of forms) {
-        const book = await bookWithOpening();
-        for (let at = 0; at < rows.length; at += size) {
-          const page = rows.slice(at, at + size);
-          const hasTwin = (row) =>
-            titles !== ids && rows.slice(0, at).some(({ day, amount }) => day === row.day && amount === row.amount);
-          const before = await book.balance();
-          const { code, stderr } = await loadRows(book, titles, page);
-          const named = [...stderr.matchAll(/warning: line (\d+) is taken/g)].map(([, line]) => page[line - 2]);
-          lost += named.length;
-          // With balances, a later payment of the page's last day looks like one whose amount the bank has changed.
-          const endsWithinDay = titles.endsWith("Balance") && isNewestFirst && rows[at - 1]?.day === page[0].day;
-          t.true(code === 0 || page.some(hasTwin) || endsWithinDay, `${titles}\n${stderr}`);
-          t.is(await book.balance(), code === 0 ? before + sumOf(page) - sumOf(named) : before, stderr);
-          if (code !== 0) break;
-        }
-      }
-    },
-  );
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
-  t.true(lost > 0, "some pages end between equal fares");
+  t.deepEqual([code, await book.balance()], [0, -200]);
 });

@@ -38,7 +38,7 @@ test.serial("a second import never doubles a book, and --check says what it woul
     [payments("1.001,2026-01-30,Bank,Rent,850"), "--keep-references"],
     [first, "--prefix", "2026-"],
     [first, "--derive-references"],
-    [first, "--number-rows", "P"],
+    [payments("x,2026-01-30,Bank,Rent,850")],
   ]) {
     const { code, stderr } = await books("import", "twice", ...again);
     t.is(code, 2);
@@ -56,9 +56,8 @@ test.serial("a second import never doubles a book, and --check says what it woul
   t.deepEqual([checked.code, (await books("import", "twice", nextYear)).code], [2, 2]);
   t.is(await balanceOf("twice", "Bank"), "-850.00");
   t.regex(await must("import", "twice", nextYear, "--prefix", "2027-"), /2 new/);
-  const renumbered = payments("x,2026-01-30,Bank,Rent,850", "y,2027-01-29,Bank,Rent,870", "z,2027-01-30,Bank,Tea,5");
-  t.regex((await books("import", "twice", renumbered)).stderr, /line 2, .* under other references.*\nNothing was sent/);
-  t.regex(await must("import", "twice", payments("01003,2026-01-30,Bank,Rent,850")), /1 new/, "an equal payment");
+  const equal = payments("01003,2026-01-30,Bank,Rent,850");
+  t.regex(await must("import", "twice", equal, "--allow-similar"), /1 new/);
   await must("reverse", "twice", "01001", "--day", "2026-01-30");
   t.regex(await must("import", "twice", first, "--check"), /0 new, 0 already in the book, 1 reversed/);
   t.regex(await must("import", "twice", first), /0 new, 1 already in the book, 0 refused/);
@@ -68,30 +67,46 @@ test.serial("a second import never doubles a book, and --check says what it woul
   );
 });
 
-test.serial("an edited posting is refused alone, but a file whose numbers have moved sends nothing", async (t) => {
+test.serial("a known reference with other contents stops the whole file, until that posting is reversed", async (t) => {
   await open("edited");
   const numbered = (...amounts: number[]) => payments(...amounts.map((n, i) => `${i},2026-01-30,Bank,Rent,${n}`));
   await must("import", "edited", numbered(1, 2, 4));
-  for (const moved of [numbered(1, 2, 8, 4), numbered(10, 20, 40, 80)])
-    t.like(await books("import", "edited", moved), { code: 2, stdout: "" });
-  const edited = numbered(1, 20, 40, 8);
-  t.like(await books("import", "edited", edited), {
-    code: 1,
-    stdout: "4 postings: 1 new, 1 already in the book, 2 refused.\n",
-  });
-  t.is(await balanceOf("edited", "Rent"), "15.00");
-  for (const ref of ["1", "2"]) await must("reverse", "edited", ref, "--day", "2026-01-30");
-  await must("import", "edited", edited.replace(/csv$/, "refused.csv"));
-  t.regex(await must("import", "edited", edited), /0 new, 4 already/);
-  t.is(await balanceOf("edited", "Rent"), "69.00");
+  const edited = numbered(1, 20, 4, 8);
+  const { code, stderr } = await books("import", "edited", edited);
+  t.regex(stderr, /line 3, .* reverse it and import this file again\nNothing was sent/);
+  t.deepEqual([code, await balanceOf("edited", "Rent")], [2, "7.00"]);
+  await must("reverse", "edited", "1", "--day", "2026-01-30");
+  t.regex(await must("import", "edited", edited), /2 new, 2 already/);
+  t.is(await balanceOf("edited", "Rent"), "33.00");
 });
 
-test.serial("a negative payment is a refund only if the same accounts have a positive one", async (t) => {
-  await open("refund");
-  const rows = ["1,2026-01-30,Bank,Rent,-50", "2,2026-01-30,Bank,Rent,850"];
-  t.regex((await books("import", "refund", payments(...rows, "3,2026-01-30,Bank,Tea,-5"))).stderr, /--minus ignore/);
-  t.regex((await books("import", "refund", payments(...rows))).stderr, /read as refunds/);
-  t.is(await balanceOf("refund", "Rent"), "800.00");
+test.serial(
+  "a new reference with a known posting's day and legs stops the file, unless its memo differs",
+  async (t) => {
+    await open("renumbered");
+    const load = (...rows: string[]) => books("import", "renumbered", fileOf("ref,date,from,to,amount,memo", ...rows));
+    await load("5,2026-02-02,Bank,Rent,70,Garage in February");
+    for (const memo of ["Garage in February", "Garage in February (paid)", ""]) {
+      const { code, stderr } = await load(`9,2026-02-02,Bank,Rent,70,${memo}`, "10,2026-02-09,Bank,Tea,4,");
+      t.regex(stderr, /line 2, .* "9" seems to be in the book already, as "5"/);
+      t.deepEqual([code, await balanceOf("renumbered", "Bank")], [2, "-70.00"]);
+    }
+    t.like(await load("9,2026-02-02,Bank,Rent,70,Cellar in February"), { code: 0 });
+    t.is(await balanceOf("renumbered", "Bank"), "-140.00");
+  },
+);
+
+test.serial("with derived references, one payment in common is no overlap", async (t) => {
+  await open("till");
+  const load = (rows: readonly string[], ...flags: string[]) =>
+    books("import", "till", fileOf("date,from,to,amount", ...rows), "--derive-references", ...flags);
+  const [cake, tea, soup] = ["2026-02-02,Sales,Cash,4", "2026-02-02,Sales,Cash,2", "2026-02-02,Sales,Cash,8"];
+  await load([cake, tea]);
+  t.regex((await load([cake, tea])).stdout, /0 new, 2 already/);
+  const { code, stderr } = await load([tea, soup]);
+  t.deepEqual([code, await balanceOf("till", "Cash")], [2, "6.00"]);
+  await load([tea, soup], ...(/line 2, .* add (--allow-similar.*)/.exec(stderr)?.[1]?.split(" ") ?? []));
+  t.is(await balanceOf("till", "Cash"), "16.00");
 });
 
 test.serial("a single posting gets the import's checks", async (t) => {
@@ -145,7 +160,7 @@ test.serial("an export gives a new book the same balances and statements, whatev
   const letters = [..."aA01.'=-\",;:([*#) \u00a0\u0301漢"];
   const name = fc.string({ unit: fc.constantFrom(...letters), minLength: 1, maxLength: 3 });
   const memo = fc.string({ unit: fc.constantFrom(...letters, ..."\r\n\t"), maxLength: 6 });
-  const drawn = fc.sample(fc.tuple(name, name, memo, fc.integer({ min: 1, max: 9 })), seededRuns(80));
+  const drawn = await fc.sample(fc.tuple(name, name, memo, fc.integer({ min: 1, max: 9 })), seededRuns(80));
   const postings = new Map(
     drawn.map(([ref, account, text, n]) => [ref, posting(ref, `2026-0${n}-01`, `${n}.234`, text, account)]),
   );

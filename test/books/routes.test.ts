@@ -85,7 +85,7 @@ test.serial("without the module there are no books", async (t) => {
 
 test.serial("statements and balances of any period agree with the postings, in whatever order they came", async (t) => {
   const leg = fc.tuple(fc.constantFrom(...accounts), fc.bigInt(-(10n ** 25n), 10n ** 25n));
-  const drawn = fc.sample(fc.tuple(anyDay, fc.array(leg, { minLength: 1, maxLength: 4 })), seededRuns(150));
+  const drawn = await fc.sample(fc.tuple(anyDay, fc.array(leg, { minLength: 1, maxLength: 4 })), seededRuns(150));
   await post(
     "trade",
     drawn.map(([day, legs], i) => {
@@ -122,7 +122,7 @@ test.serial("statements and balances of any period agree with the postings, in w
     );
   };
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...accounts), fc.array(anyDay, { maxLength: 2 }), agrees),
+    fc.property(fc.constantFrom(...accounts), fc.array(anyDay, { maxLength: 2 }), agrees),
     seededRuns(30),
   );
   const february = await books().statement("trade", "Income:Sales", { month: "1970-02" });
@@ -144,15 +144,14 @@ test.serial("balances come in the order of a tree, add up by depth, and are foun
   await t.throwsAsync(books().balances("trade", { At: "1970-01-01" } as object), { instanceOf: TypeError });
 });
 
-test.serial("a journal's postings name an option that was ignored", async (t) => {
-  for await (const { warnings } of books().journal("trade", { colour: "red" } as object))
-    t.regex(String(warnings), /colour/);
+test.serial("a journal refuses an unknown option", async (t) => {
+  await t.throwsAsync(Array.fromAsync(books().journal("trade", { colour: "red" } as object)), { message: /^colour/ });
 });
 
 test.serial("all pages of a statement are of one index, while earlier days get new postings", async (t) => {
   const before = expected("Assets:Bank");
   const lines = [];
-  for (let after = ""; ; ) {
+  for (let after = ""; ;) {
     const page = await json(`trade/statement?account=Assets:Bank&limit=20${after}`);
     lines.push(...page.lines.map(({ balance }: { balance: string }) => balance));
     t.is(page.closing, before.closing);
@@ -170,7 +169,7 @@ test.serial("all pages of a statement are of one index, while earlier days get n
 test.serial("all pages of a journal are of one index, and a download has them all", async (t) => {
   const before = posted.map(({ ref }) => ref);
   const refs = [];
-  for (let after = `&atLeast=${atLeast}`; ; ) {
+  for (let after = `&atLeast=${atLeast}`; ;) {
     const page = await json(`trade/journal?limit=70${after}`);
     refs.push(...page.postings.map(({ ref }: NewPosting) => ref));
     if (page.next === null) break;

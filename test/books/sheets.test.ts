@@ -19,9 +19,8 @@ const german =
   "007;04.03.2016;Bank;;1.234,50 €;\r\n8;31.03.2016;Büro;0,05 €;- €;\r\n8;31.03.2016;Bank;;0,05 €;\r\n;;;;;\r\n";
 
 const files: Readonly<Record<string, string | Uint8Array>> = {
-  "German, in Windows-1252, below a heading": Buffer.from(german.replaceAll("€", "\x80"), "latin1"),
-  "UTF-16 with tabs": Buffer.from(`\ufeff${german.replaceAll(";", "\t")}`, "utf16le"),
-  "UTF-16 without a mark": Buffer.from(german, "utf16le").swap16(),
+  "German, below a heading": german,
+  "German, with tabs": german.replaceAll(";", "\t"),
   "American, with brackets and without repeats": `\ufeffRef,Date,Account,Amount (EUR),Description\n="007",3/4/16,Büro,"1,234.50","Café, ""x"""\n,,Bank,"(1,234.50)",\n8,3/31/16 0:00,Büro,.05,\n,,Bank,(0.05),`,
   "French, sorted by account, from a Mac":
     `sep=;\rPièce;Date;Compte;Montant;Sens;Libellé\r007;4 mars 2016;Büro;1\u202f234,5;D;Café, "x"\r8;31 mars 2016;Büro;0,05;D;\r007;4 mars 2016;Bank;1\u202f234,5;C;\r8;31 mars 2016;Bank;0,05;C;\r`.normalize(
@@ -33,14 +32,36 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
 for (const [name, content] of Object.entries(files))
   test(`it reads: ${name}`, async (t) => t.deepEqual(await read(temporaryFolder(t), content), both));
 
-test("flags name columns, notations and encodings, and number the rows", async (t) => {
+test("other encodings than UTF-8 are read only if --encoding names them", async (t) => {
+  const folder = temporaryFolder(t);
+  for (const [encoding, bytes, line] of [
+    ["windows-1252", Buffer.from(german.replaceAll("€", "\x80"), "latin1"), 4],
+    ["utf-16le", Buffer.from(`\ufeff${german}`, "utf16le"), 1],
+    ["utf-16be", Buffer.from(german, "utf16le").swap16(), 1],
+  ] as const) {
+    t.regex(String(await read(folder, bytes)), new RegExp(`^line ${line}: this line is not UTF-8; .* --encoding`));
+    t.deepEqual(await read(folder, bytes, { encoding }), both);
+  }
+  const twoReadings = Buffer.from("id,date,from,to,amount\n1,2016-03-04,Bank,Mzdy p\xf8edem,5", "latin1");
+  t.regex(String(await read(folder, twoReadings)), /^line 2: this line is not UTF-8/);
+  t.like(await read(folder, twoReadings, { encoding: "windows-1250" }), [{ legs: [{ account: "Mzdy předem" }] }]);
+  t.regex(String(await read(folder, `\ufeff${german}`, { encoding: "windows-1252" })), /remove --encoding/);
+  t.regex(String(await read(folder, german, { encoding: "windows-1252" })), /also valid UTF-8.*remove --encoding/);
+  const bigEndian = Buffer.from(`\ufeff${german}`, "utf16le").swap16();
+  t.regex(String(await read(folder, bigEndian, { encoding: "utf-16le" })), /line 1: .*not UTF-16LE.*utf-16be/);
+  // The file is read in pieces of 64 KiB, and the first one ends within a line end.
+  const long = Buffer.from(`x${"\r\n".repeat(40_000)}\xe9`, "latin1");
+  t.regex(String(await read(folder, long)), /^line 40001: /);
+});
+
+test("flags name columns, notations and encodings", async (t) => {
   const content = Buffer.concat([
-    Buffer.from("When,Payer,Payee,Sum\n03/04/2016,Bank,"),
+    Buffer.from("When,Payer,Payee,Sum,Ref\n03/04/2016,Bank,"),
     Buffer.of(0xca, 0xe0, 0xf1, 0xf1, 0xe0),
-    Buffer.from(',"1,230"\n'),
+    Buffer.from(',"1,230",P1\n'),
   ]);
   const column = [{ date: "when" }, { to: "Payee" }, { amount: "4" }];
-  const options = { column, dates: "dmy", decimal: "comma", encoding: "windows-1251", numberRows: "P" } as const;
+  const options = { column, dates: "dmy", decimal: "comma", encoding: "windows-1251" } as const;
   t.deepEqual(await read(temporaryFolder(t), content, options), [posting("P1", "2016-04-03", "1.23", "", "Касса")]);
 });
 
@@ -164,7 +185,7 @@ const mistakes: readonly (readonly [content: string | Uint8Array, message: RegEx
   [Buffer.from(legs(...fine, "2,2016-03-04,\xca\xe0\xf1\xf1\xe0,5,"), "latin1"), /^line 4: .* --encoding/],
   [
     Buffer.from(legs("1,2016-03-04,B\xc3\xbcro,5,", "1,2016-03-04,B\xfcro,-5,"), "latin1"),
-    /^line 3: .* not UTF-8, unlike line 2/,
+    /^line 3: this line is not UTF-8/,
   ],
   ["PK\x03\x04", /workbook .* save the table as CSV/],
   ["", /the file is empty/],
@@ -229,7 +250,7 @@ test("whatever a country's notation, a file is read exactly or called ambiguous,
     year: fc.constantFrom("numeric", "2-digit"),
     hasSign: fc.boolean(),
   });
-  const holds = fc.asyncProperty(form, fc.array(row, { minLength: 1, maxLength: 3 }), async (how, rows) => {
+  const holds = fc.property(form, fc.array(row, { minLength: 1, maxLength: 3 }), async (how, rows) => {
     const money = how.hasSign ? ({ style: "currency", currency: "EUR", currencySign: "accounting" } as const) : {};
     const numbers = new Intl.NumberFormat(how.locale, money);
     const days = new Intl.DateTimeFormat(how.locale, {
@@ -267,7 +288,7 @@ test("a file of refused postings runs no formula, and is read back exactly", asy
   const folder = temporaryFolder(t);
   const name = anyText.map((text) => `${text.replaceAll(/\s/g, "")}x`);
   let count = 0;
-  const holds = fc.asyncProperty(
+  const holds = fc.property(
     name,
     name,
     anyText,

@@ -7,7 +7,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { startBooks } from "./running-books.ts";
-import { verbsOf } from "./verbs-of.ts";
+import { openByCall, verbsOf } from "./verbs-of.ts";
 
 const running = await startBooks();
 const { dir, at, url } = running;
@@ -108,15 +108,14 @@ test.serial("refused postings go to a file, which is imported after its correcti
     "late.csv",
     `a,2026-01-31,Assets:Bank,Cash,5,${memo}`,
     "b,2026-02-01,Cash,Tips,1,",
-    "INV-1,2026-02-01,A,B,1,",
     "c,2026-02-01,A,B,1,",
   );
   const { code, stdout, stderr } = await books("import", "trade", file);
-  t.like({ code, stdout }, { code: 1, stdout: "4 postings: 1 new, 0 already in the book, 3 refused.\n" });
-  t.regex(stderr, /PeriodClosed: .*\n.*BelowFloor: .*\n.*ReferenceTaken: .*\n.*late\.refused\.csv/);
+  t.like({ code, stdout }, { code: 1, stdout: "3 postings: 1 new, 0 already in the book, 2 refused.\n" });
+  t.regex(stderr, /PeriodClosed: .*\n.*BelowFloor: .*\n.*late\.refused\.csv/);
   const refused = at("late.refused.csv");
-  writeFileSync(refused, readFileSync(refused, "utf8").replaceAll("2026-01-31", "2026-02-01").replaceAll("INV-1", "d"));
-  t.regex(await must("import", "trade", refused), /3 new/);
+  writeFileSync(refused, readFileSync(refused, "utf8").replaceAll("2026-01-31", "2026-02-01"));
+  t.regex(await must("import", "trade", refused), /2 new/);
   t.is(JSON.parse(await must("statement", "trade", "Cash", "-o", "json")).lines[0].memo, memo);
   t.true((await must("statement", "trade", "Cash")).includes("=1+1\\u{1b}[2J"));
   t.regex(await must("import", "trade", example), /0 new, 7 already in the book/, "also in a closed period");
@@ -155,11 +154,14 @@ test.serial("two organisations share a book, and a gateway posts in it", async (
   t.regex(await must("import", "shared", toSouth, "--via-gateway"), /1 new/);
   t.regex(await must("import", "shared", toSouth), /0 new, 1 already/);
   t.regex(await must("balances", "shared"), /\nSouth +client2 \(anyone may debit\) +-10\.00 +-7\.00\nTotal +0\.00\n$/);
-  await must("open", "shared", "--currency", "EUR", "--client", "2");
+  const taken = await books("open", "shared", "--currency", "EUR", "--client", "2");
+  t.regex(taken.stderr, /"shared" exists, kept by client0,client1; choose another name/);
+  t.is(taken.code, 1);
+  await openByCall(running, 2, "shared", "EUR");
   t.regex(await must("statement", "shared", "South", "-o", "csv", "--signers"), /,s1,.*,client2\n.*,n1,.*,client1\n/);
   t.notRegex(await must("balances", "shared", "--client", "2"), /South/);
   t.regex(await must("balances", "shared", "--keeper", "client0,client1"), /South/);
-  const overdrawn = fileOf("o.csv", "s2,2026-01-01,South,North,10,");
+  const overdrawn = fileOf("o.csv", "s2,2026-01-02,South,North,10,");
   const { stderr } = await books("import", "shared", overdrawn, "--keeper", "client0,client1", "--client", "2");
   t.regex(stderr, /Then: .*o\.refused\.csv --dir .* --keeper client0,client1 --client 2\n/);
   t.regex(await must("list"), /\ntrade +client0 +USD +2026-01-31 +2 +\d+\n/);

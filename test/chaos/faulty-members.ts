@@ -32,8 +32,8 @@ const pauseMs = 30_000;
 const inFlight = 256;
 const nodes = [0, 1, 2, 3];
 
-/** In a checkout, each further thread of `spread` has its own type stripper and code. */
-const megabytesMax = (layout: string): number => (layout === "spread" ? 650 : 400);
+/** How far a node may grow beyond its size under the calm flood. That size depends on the checkout and the machine. */
+const growthMegabytesMax = (layout: string): number => (layout === "spread" ? 350 : 250);
 
 /** The many threads of `spread` share glibc's arenas, as under `juno up`. Otherwise memory that one thread frees serves no other. */
 const environmentOf = (layout: string): Record<string, string> => ({
@@ -63,7 +63,7 @@ function rateOf(answeredAt: readonly number[], from: number, ms: number): number
 /** Waits until the rate stops rising: that of cold nodes would hide the harm of a fault. */
 async function calmRate(cluster: TestCluster, answeredAt: readonly number[]): Promise<number> {
   await sleep(windowMs);
-  for (let before = 0; ; ) {
+  for (let before = 0; ;) {
     // The requests for the status cost as much as during the fault.
     await watch(cluster, nodes, 0, windowMs);
     const rate = rateOf(answeredAt, performance.now() - windowMs, windowMs);
@@ -119,6 +119,7 @@ async function runFault(fault: Fault, layout: string): Promise<Result> {
   const calm = await calmRate(cluster, answeredAt);
   let leader = await cluster.leader();
   let before = await watch(cluster, nodes, leader, 0);
+  const calmMegabytes = before.megabytes;
   const culprit = faulty && (faulty === "leader" ? leader : (leader + 1) % nodes.length);
   if (culprit !== undefined) writeFileSync(faultFileOf(culprit), "");
   // The leader ends last, or the other three could begin a new term between the two kills.
@@ -146,10 +147,11 @@ async function runFault(fault: Fault, layout: string): Promise<Result> {
   const terms = term - before.term;
   const isServed = calm > 0 && worst > 0 && last > 0;
   const isLedWell = faulty === "leader" ? reignMs <= reignMsMax : terms === 0;
-  const isPassed = (withoutQuorum === true || isServed) && isLedWell && megabytes < megabytesMax(layout);
+  const isPassed =
+    (withoutQuorum === true || isServed) && isLedWell && megabytes - calmMegabytes < growthMegabytesMax(layout);
   const shares = `${worst.toFixed(2)} at worst, ${mean.toFixed(2)} on average, ${last.toFixed(2)} at last`;
   const office = Number.isFinite(reignMs) ? `replaced after ${reignMs} ms` : "stays";
-  const facts = `${Math.round(calm)}/s before, then ${shares}; ${megabytes} MB; ${terms} new terms; leader ${office}`;
+  const facts = `${Math.round(calm)}/s before, then ${shares}; from ${calmMegabytes} to ${megabytes} MB; ${terms} new terms; leader ${office}`;
   console.log(`${isPassed ? "" : "FAILED: "}${name} in ${layout}: ${facts}`);
   const figures = {
     "share of the calm rate in the worst five seconds": worst,

@@ -1,7 +1,7 @@
 /**
  * Many connections that ask HTTP servers as fast as they can. A process of its own, at the lowest priority, since the cluster's nodes are
- * on the same machine: `node http-attackers.ts CONNECTIONS GATEWAY NODE...`. It prints a line at the first answer. It ends with its input, and
- * then prints how often it was answered what.
+ * on the same machine: `node http-attackers.ts CONNECTIONS GATEWAY NODE...`. It prints a line at the first 200, or after a minute without one. It ends
+ * with its input, and then prints how often it was answered what.
  */
 import { Agent, request } from "node:http";
 import { setPriority } from "node:os";
@@ -9,8 +9,9 @@ import { setPriority } from "node:os";
 const [connections = "1", gateway = "", ...nodes] = process.argv.slice(2);
 const agent = new Agent({ keepAlive: true });
 const answers: Record<string, number> = {};
+const begun = Promise.withResolvers<void>();
 const count = (name: string): void => {
-  if (Object.keys(answers).length === 0) process.stdout.write("begun\n");
+  if (name === "200") begun.resolve();
   answers[name] = (answers[name] ?? 0) + 1;
 };
 
@@ -46,7 +47,6 @@ function ask(url: string, body: string | undefined): Promise<void> {
   });
 }
 
-setPriority(19);
 for (let attacker = 0; attacker < Number(connections); attacker++) {
   // A quarter goes to the nodes.
   const node = attacker % 4 === 0 ? nodes[(attacker / 4) % nodes.length] : undefined;
@@ -58,6 +58,11 @@ for (let attacker = 0; attacker < Number(connections); attacker++) {
     }
   })();
 }
+setTimeout(begun.resolve, 60_000);
+await begun.promise;
+// On a busy machine, a process that begins at this priority times out before it has sent its requests.
+setPriority(19);
+process.stdout.write("begun\n");
 process.stdin.resume().on("end", () => {
   process.stdout.write(JSON.stringify(answers), () => process.exit());
 });

@@ -195,7 +195,7 @@ async function flow({ weather }: Link, pipe: Pipe): Promise<void> {
   for (let first = waiting.shift(); first !== undefined && !to.destroyed; first = waiting.shift()) {
     await pause(first.dueAt - performance.now());
     pipe.heldBytes -= first.bytes.length;
-    for (let rest = first.bytes; rest.length > 0 && !to.destroyed; ) {
+    for (let rest = first.bytes; rest.length > 0 && !to.destroyed;) {
       const { bytes, thenMs } = pieceOf(weather[way], rest.length);
       const written = to.write(rest.subarray(0, bytes));
       rest = rest.subarray(bytes);

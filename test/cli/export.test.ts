@@ -10,11 +10,16 @@ test("juno export writes files for each program, and says what comes next", asyn
   const own = {
     systemd: ["juno@.service", "juno-gateway.service"],
     compose: ["compose.json"],
-    k8s: ["kustomization.yaml"],
+    k8s: ["kustomization.yaml", "juno-README.md"],
   };
   for (const [kind, names] of Object.entries(own)) {
     const out = join(temporaryFolder(t), "deploy");
-    const { code, stdout, stderr } = await runJunoHere(["export", kind, "--dir", dir, "--out", out]);
+    const words = ["export", kind, "--dir", dir, "--out", out];
+    if (kind === "k8s") {
+      t.regex((await runJunoHere(words)).stderr, /cannot encrypt the links between pods/);
+      words.push("--no-tls");
+    }
+    const { code, stdout, stderr } = await runJunoHere(words);
     t.is(code, 0, stderr);
     for (const name of [...names, "alerts.yml"]) t.true(stdout.includes(name) && existsSync(join(out, name)), name);
     t.regex(stderr, /^Next:\n/);
@@ -27,7 +32,7 @@ test("juno export writes files for each program, and says what comes next", asyn
       rmSync(join(folder, "key.pem.unused"));
       mkdirSync(join(folder, "data"));
     }
-    const again = await runJunoHere(["export", kind, "--dir", dir, "--out", out]);
+    const again = await runJunoHere(words);
     t.regex(again.stderr, /node0, node1, node2, node3 ran before/);
     t.deepEqual(JSON.parse(readFileSync(join(out, "juno-first-start.json"), "utf8")).items, []);
   }

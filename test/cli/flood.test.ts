@@ -1,3 +1,4 @@
+import { PassThrough } from "node:stream";
 import test from "ava";
 import { createProgress, progressLine } from "../../cli/progress.ts";
 import { floodLines, floodTitle, parseFlood } from "../../cli/repl/flood.ts";
@@ -53,37 +54,40 @@ test("a flood is announced and reported in Juno's words, then in ours", (t) => {
   );
 });
 
+/** Node.js finds a depth of 1 bit under NO_COLOR. */
+const streamWith = (isTTY: boolean, colourBits: number) =>
+  Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY, columns: 60, getColorDepth: () => colourBits });
+
+const drawnOn = (stream: PassThrough): string => stream.read(stream.readableLength) ?? "";
+
 test("a progress bar draws on terminals alone, and leaves no line behind", (t) => {
-  const draw = (isTTY: boolean, noColor: string | undefined) => {
-    let text = "";
-    const progress = createProgress(
-      { isTTY, columns: 60, write: (more: string) => (text += more) },
-      "commands",
-      noColor,
-    );
+  const draw = (isTTY: boolean, colourBits: number): string => {
+    const stream = streamWith(isTTY, colourBits);
+    const progress = createProgress(stream, "commands");
     progress.update(1, 4);
     progress.update(2, 4);
     progress.finish();
-    return text;
+    return drawnOn(stream);
   };
-  t.is(draw(false, undefined), "");
-  const coloured = draw(true, undefined);
+  t.is(draw(false, 4), "");
+  const coloured = draw(true, 4);
   t.true(coloured.includes("\u001b[36m[######"));
   t.true(coloured.endsWith("\r\u001b[K"));
   t.false(coloured.includes("2 of 4"), "the second comes too soon to be drawn");
-  t.false(draw(true, "1").includes("\u001b[36m"));
+  t.false(draw(true, 1).includes("\u001b[36m"));
 });
 
 test("a line of text above a bar begins at the edge, and only the bar is cleared", (t) => {
-  let text = "";
-  const progress = createProgress({ isTTY: true, columns: 60, write: (more) => (text += more) }, "commands", "1");
+  const stream = streamWith(true, 1);
+  const progress = createProgress(stream, "commands");
   progress.say("before");
   progress.update(1, 4);
   progress.say("waiting");
+  const text = drawnOn(stream);
   const clear = "\r\u001b[K";
   t.true(text.startsWith("before\n[######") && text.endsWith(`${clear}waiting\n`), text);
   progress.finish();
-  t.true(text.endsWith("waiting\n"), "what stands there is not the bar's");
+  t.is(drawnOn(stream), "", "what stands there is not the bar's");
 });
 
 test("a progress line tells part, numbers and rate", (t) => {

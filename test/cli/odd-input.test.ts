@@ -70,13 +70,17 @@ test.serial("a damaged file of a member that joined later is named", async (t) =
   t.is(code, 2);
 });
 
-test.serial("config check knows each kind of file in UTF-16", async (t) => {
+test.serial("config check knows each kind of file with a byte-order mark, and refuses UTF-16", async (t) => {
   const dir = temporaryFolder(t);
   await runJunoHere(["init", "--dir", dir]);
   for (const member of ["node0", "client0", "admin0", "gateway"]) {
     const file = join(dir, member, "config.toml");
-    writeFileSync(file, `\ufeff${readFileSync(file, "utf8").replaceAll("\n", "\r\n")}`, "utf16le");
+    writeFileSync(file, `\ufeff${readFileSync(file, "utf8").replaceAll("\n", "\r\n")}`);
     t.like(await runJunoHere(["config", "check", file]), { code: 0, stderr: "" });
+    writeFileSync(file, readFileSync(file, "utf8"), "utf16le");
+    const { code, stderr } = await runJunoHere(["config", "check", file]);
+    t.regex(stderr, /config\.toml: line 1 is not UTF-8; save the file as UTF-8\n$/);
+    t.is(code, 2);
   }
 });
 

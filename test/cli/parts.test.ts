@@ -66,11 +66,12 @@ test("a text does not hide its surroundings", (t) => {
 test("a command is shown with its arguments, and an expectation with whose row it is", (t) => {
   const coin = readSource("std/coin");
   if (!coin.ok) return t.fail(coin.reason);
-  const usd = 'Unit(key("bank"), "USD")';
-  const call = readCall(coin.value, [], `transfer(${usd}, main(key("ann")), main(key("bob")), 30)`, 1000);
+  const [bank, ann, bob] = ["a", "b", "c"].map((digit) => `key("${digit.repeat(64)}")`);
+  const usd = `Unit(${bank}, "USD")`;
+  const call = readCall(coin.value, [], `transfer(${usd}, main(${ann}), main(${bob}), 30)`, 1000);
   const expected = readWrittenExpectation(
     accepted(checkSource(coin.value)),
-    `purse[${usd}, main(key("ann"))] >= -30`,
+    `purse[${usd}, main(${ann})] >= -30`,
     10_000,
   );
   if (!call.ok || !expected.ok) return t.fail(call.ok ? (expected.ok ? "" : expected.reason) : call.reason);

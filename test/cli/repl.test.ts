@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from "ava";
+import { lineBytesMax } from "../../cli/repl/decoded-input.ts";
 import { type Manner, startTestCluster, type TestCluster } from "../client/test-cluster.ts";
 import { runJuno, temporaryFolder, writeClientFiles } from "./juno-process.ts";
 
@@ -58,13 +59,30 @@ test("Juno's demo, word for word", async (t) => {
   );
 });
 
-test("a pipe in UTF-16 or with a byte-order mark loses no command, and ends with 0 where all took effect", async (t) => {
+test("a pipe with a byte-order mark loses no command, and ends with 0 where all took effect", async (t) => {
   const { config } = await setUp(t, fourHonest);
-  const windows = Buffer.from("\ufeffCreateAccount Acct1\r\nCreateAccount Acct2\r\n", "utf16le");
-  for (const input of ["\ufeffCreateAccount Acct3\n", windows]) {
-    const { code, stdout } = await runJuno(["repl", "--config", config], { input });
-    t.is(code, 0, stdout);
-    t.regex(stdout, /^hopper>> CreateAccount Acct\d\nresult>> Created/);
+  const input = "\ufeffCreateAccount Acct1\r\nCreateAccount Zoë";
+  const { code, stdout } = await runJuno(["repl", "--config", config], { input });
+  t.is(code, 0, stdout);
+  t.regex(stdout, /^hopper>> CreateAccount Acct1\nresult>> Created.*\nhopper>> CreateAccount Zoë\nresult>> Created/);
+});
+
+test("both prompts run a pipe up to a line that is too long or not UTF-8, and refuse that in one sentence", async (t) => {
+  const { config } = await setUp(t, fourHonest);
+  for (const [words, command] of [
+    [["repl", "--config", config], "ObserveAccounts"],
+    [["hopper", "repl"], "1 + 2"],
+  ] as const) {
+    const longest = " ".repeat(lineBytesMax);
+    for (const [last, flaw] of [
+      [`${command}${longest}`.slice(0, lineBytesMax + 1), /^line 3 of the input is longer than 1 MiB; .*\n$/],
+      [`${command} \xe9\n${command}\n`, /^line 3 of the input is not UTF-8; save the file as UTF-8\n$/],
+    ] as const) {
+      const input = Buffer.from(`${longest}\n${command}\n${last}`, "latin1");
+      const { code, stdout, stderr } = await runJuno([...words], { input });
+      t.regex(stderr, flaw);
+      t.deepEqual([code, stdout.match(/^hopper>/gm)?.length], [2, 1]);
+    }
   }
 });
 
@@ -88,6 +106,18 @@ test("typos are answered here, with place and advice, and sent nowhere", async (
   t.is(
     cluster.validators.reduce((sum, { commands }) => sum + commands, 0),
     0,
+  );
+});
+
+test("a call or query of Hopper is answered with the verbs that run it", async (t) => {
+  const { config } = await setUp(t, fourHonest);
+  const hopper = ["scores.report(@client0, 1, 2)", "transfer(usd, ann, bob, 5)", 'get balances["Acct1"]'];
+  const input = [...hopper, "transfer(Acct1->Acct2, many)"].join("\n");
+  const { stdout } = await runJuno(["repl", "--config", config], { input });
+  const answers = stdout.split("hopper>> ").slice(1);
+  t.deepEqual(
+    answers.map((answer) => /juno contract call .*juno contract query/.test(answer)),
+    [true, true, true, false],
   );
 });
 

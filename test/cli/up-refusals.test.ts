@@ -23,11 +23,11 @@ test("64 nodes need 4 GiB and 360 open files, and 11 GiB under load", (t) => {
 test("up refuses too few open files, and leaves nothing", (t) => {
   const dir = join(temporaryFolder(t), "cluster");
   const up = [process.execPath, junoEntry(), "up", "-n", "8", "--base-port", "0", "--dir", dir];
-  const { status, stderr } = spawnSync("sh", ["-c", 'ulimit -n 79 && exec "$0" "$@"', ...up], {
+  const { status, stderr } = spawnSync("sh", ["-c", 'ulimit -n 319 && exec "$0" "$@"', ...up], {
     encoding: "utf8",
     timeout: 120_000,
   });
-  t.regex(stderr, /running 8 nodes needs at least 80 open files, but the limit is 79/);
+  t.regex(stderr, /needs at least 320 open files, but the limit is 319/);
   t.is(status, 1);
   t.false(existsSync(dir));
 });

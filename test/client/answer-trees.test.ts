@@ -88,7 +88,7 @@ test("a busy leader leaves out the answers of clients that call it spare as the 
   t.deepEqual(answered(busyAnswersMin - 1), upTo(busyAnswersMin - 1));
 });
 
-test("no changed byte makes a client believe something else, whether or not it knows the root", (t) => {
+test("no changed byte makes a client believe something else, whether or not it knows the root", async (t) => {
   const { frames } = answersTo(upTo(7));
   const frame = frames.get(3);
   const { envelope } = splitHints(frame);
@@ -102,7 +102,7 @@ test("no changed byte makes a client believe something else, whether or not it k
   }
   t.deepEqual(believed(3, envelope, { roots: known }), []);
   t.deepEqual(believed(3, frame, { roots: known, publicKey: otherKey.publicKey }), []);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200, size: "max" }), (path) => {
       t.deepEqual(believed(3, withHints(envelope, path), { roots: known }), []);
     }),

@@ -129,7 +129,7 @@ test("commands go to the leader that f+1 validators name, although the quickest 
   t.is(at(cluster, 2).commands - before, 5);
 });
 
-test("nodes before 0.4 name neither commands nor a leader: their results count, and they take turns", async (t) => {
+test("answers without a trailer count, and nodes that name no leader take turns", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest, patient);
   await allConnected(client);
   for (const validator of cluster.validators) validator.leader = undefined;

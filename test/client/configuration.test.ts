@@ -85,17 +85,3 @@ test("a client follows the changes that present validators confirm, and stops if
   t.is(error?.name, "ConflictingChanges");
   t.regex(error?.message ?? "", /two different changes.*entry 10 with hash .*entry 10 with hash/);
 });
-
-test("a node of version 0.1 closes the connection at the request: the client comes back and asks no more", async (t) => {
-  const cluster = await clusterOf(t);
-  for (const validator of cluster.validators) validator.isOld = true;
-  const client = await clientOf(t, cluster);
-  for (let i = 0; i < 8; i++) await client.send(`CreateAccount A${i}`);
-  while (cluster.validators.some(({ frames }) => frames.configurationRequest === undefined))
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  await client.send("CreateAccount Last");
-  t.deepEqual(
-    cluster.validators.map(({ frames }) => frames.configurationRequest),
-    [1, 1, 1, 1],
-  );
-});

@@ -163,21 +163,15 @@ test.serial("sendAll rejects with the error of onSigned, and its results tell se
   await t.throwsAsync(ledger.sendAll(["a"], { onSigned }), { is: thrown });
 });
 
-test.serial(
-  "a client warns once if the sync of onSigned returns a promise, and still sends the commands",
-  async (t) => {
-    const cluster = await startTestCluster(["honest"]);
-    t.teardown(cluster.close);
-    await using client = await open(cluster, 0);
-    const warnings = [];
-    const onWarning = ({ code, message }) => code === "JUNO_ASYNC_ON_SIGNED" && warnings.push(message);
-    process.on("warning", onWarning);
-    t.teardown(() => process.off("warning", onWarning));
-    await client.send("ObserveAccount a", { onSigned: () => () => undefined });
-    t.deepEqual(warnings, []);
-    for (let sent = 0; sent < 2; sent++)
-      await client.send("ObserveAccount a", { onSigned: () => async () => undefined });
-    t.is(warnings.length, 1);
-    t.regex(warnings[0], /Make both functions synchronous/);
-  },
-);
+test.serial("commands fail without being sent if onSigned or its sync returns a promise", async (t) => {
+  const cluster = await startTestCluster(["honest"]);
+  t.teardown(cluster.close);
+  await using client = await open(cluster, 0);
+  const { index } = await client.send("ObserveAccount a", { onSigned: () => () => undefined });
+  for (const onSigned of [async () => undefined, () => () => Promise.reject(new Error("the disk is full"))])
+    await t.throwsAsync(client.send("ObserveAccount a", { onSigned }), {
+      instanceOf: TypeError,
+      message: /Make both functions synchronous/,
+    });
+  t.like(await client.send("ObserveAccount a"), { index: index + 1 });
+});

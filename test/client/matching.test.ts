@@ -257,9 +257,9 @@ test("refuses other messages of a validator", (t) => {
 });
 
 // A changed request id makes an answer late, which needs no signature.
-test("random bytes throw nothing and settle nothing", (t) => {
+test("random bytes throw nothing and settle nothing", async (t) => {
   const good = frameOf({ from: 0, results: [result(1, "a")] });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), fc.boolean(), (at, flip, cut) => {
       const matching = matchingOf(1);
       expectRequests(matching, 1);
@@ -272,10 +272,10 @@ test("random bytes throw nothing and settle nothing", (t) => {
   t.pass();
 });
 
-test("in any order of answers with f liars, the true outcome settles exactly once", (t) => {
+test("in any order of answers with f liars, the true outcome settles exactly once", async (t) => {
   const truth = frameFor("truth");
   const lie = frameFor("lie");
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.shuffledSubarray([0, 1, 2, 3, 4, 5, 6], { minLength: 7 }),
       fc.subarray([0, 1, 2, 3, 4, 5, 6], { maxLength: 2 }),

@@ -35,8 +35,6 @@ type Validator = {
   readonly said: (index: number) => Uint8Array | undefined;
   readonly key?: number;
   readonly node?: number;
-  /** Like a node before 0.3, it does not know bound questions. */
-  readonly isOld?: boolean;
   /** It answers only the first round, once it has been asked again. */
   readonly isLate?: boolean;
   /** It first sends the answer to another process's question with the same number. */
@@ -81,7 +79,7 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
     const said = validator.said(place);
     if (said === undefined) return;
     const inner = innerQuestionOf(given);
-    const own = inner === undefined ? said : validator.isOld ? Uint8Array.of(0, 0, 0) : bindOutcome(inner, said);
+    const own = inner === undefined ? said : bindOutcome(inner, said);
     const others = validator.answersOthers ? [bindOutcome(Uint8Array.of(9), said), Uint8Array.of(1, 9)] : [];
     for (const outcome of [...others, own]) {
       const node = (validator.node ?? id) as NodeId;
@@ -202,15 +200,6 @@ test("answers count although later rounds have begun", async (t) => {
   t.is(queries.rounds.size + queries.late.size + queries.waiting.size, 0);
 });
 
-test("validators before 0.3 are asked again in the plain form, which later queries use at once", async (t) => {
-  const { queries, asked } = setUp(
-    t,
-    four(() => 42).map((one) => ({ ...one, isOld: true })),
-  );
-  for (const _ of [1, 2]) t.deepEqual([...(await ask(queries, question, {})).outcome], [42]);
-  t.is(asked[0]?.length, 3);
-});
-
 test("frames that are no query answers are ignored", (t) => {
   const { queries } = setUp(
     t,
@@ -307,7 +296,7 @@ test("a current query sees what two honest validators have applied, whatever the
   const liar = fc
     .tuple(fc.constantFrom(0, 49, 50, 1e9), word, delayMs)
     .map(([index, said, ms]) => ({ ...atIndex(index, ms), said: () => said }));
-  const sees = fc.asyncProperty(fresh, fresh, any, fc.oneof(any, liar), async (...validators) => {
+  const sees = fc.property(fc.tuple(fresh, fresh, any, fc.oneof(any, liar)), async (validators) => {
     const { index, outcome } = await ask(setUp(t, validators).queries, question, { isCurrent: true });
     t.deepEqual([...outcome], [2]);
     t.true(index >= upgradeIndex && index <= 53);

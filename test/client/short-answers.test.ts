@@ -51,8 +51,8 @@ function answerWith(index: number, outcome: Uint8Array, of: Digest, shorten: typ
   return { reader, frame, trailer: trailerOf(reader, frame) };
 }
 
-test("a short outcome lacks just the rows and events", (t) => {
-  fc.assert(
+test("a short outcome lacks just the rows and events", async (t) => {
+  await fc.assert(
     fc.property(outcomes, ({ whole, short }) => {
       const bytes = shortOutcome(encodeOutcome(whole));
       t.deepEqual(decodeOutcome(bytes), { ok: true, outcome: short });
@@ -64,8 +64,8 @@ test("a short outcome lacks just the rows and events", (t) => {
   );
 });
 
-test("short and whole answers give one claim, and a command that needs the whole result never gets less", (t) => {
-  fc.assert(
+test("short and whole answers give one claim, and a command that needs the whole result never gets less", async (t) => {
+  await fc.assert(
     fc.property(outcomes, fc.integer({ min: 1, max: 2 ** 48 - 1 }), ({ whole, short }, index) => {
       const bytes = encodeOutcome(whole);
       for (const shorten of [shortResults, (results: Uint8Array) => results]) {

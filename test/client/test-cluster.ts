@@ -4,6 +4,7 @@
  * Changes of the configuration take effect at once.
  */
 
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -48,7 +49,7 @@ export type TestValidator = {
   delayMs: number;
   /** Frames that came, by kind. */
   readonly frames: Record<string, number>;
-  /** The leader that it names. Without one it sends no trailer, like a node before 0.4. */
+  /** The leader that it names. Without one it sends no trailer. */
   leader: number | undefined;
   /** Answers as if many other clients got answers too, and not at all while it is spare. */
   isBusy: boolean;
@@ -56,10 +57,10 @@ export type TestValidator = {
   mode: AnswerMode;
   /** Commands that came, each time they came. */
   commands: number;
-  /** Knows the question which numbers the client has used; those of earlier versions do not. */
+  /** Answers the question which numbers the client has used. */
   tellsNumbers: boolean;
-  /** Like a node of version 0.1, it closes the connection that brings a request for the configuration. */
-  isOld: boolean;
+  /** As with a key that it does not know, it closes the connection that brings a request for the configuration. */
+  refusesRequests: boolean;
   /** Shows these changes of the configuration in place of the cluster's. */
   otherChanges: ChangeLog | undefined;
   /** Its answer in place of the truth. */
@@ -175,7 +176,7 @@ async function startValidator(world: World, id: number, manner: Manner, key: Key
     frames: {},
     commands: 0,
     tellsNumbers: true,
-    isOld: false,
+    refusesRequests: false,
     otherChanges: undefined,
     lieAbout: undefined,
     listener,
@@ -206,7 +207,7 @@ function onFrame(world: World, member: Member, connection: Connection, frame: Ui
     return;
   }
   if (body.$case === "configurationRequest") {
-    if (validator.isOld) connection.close("unknown kind");
+    if (validator.refusesRequests) connection.close("unknown key");
     else connection.send(configurationsAfter(world, member, body.value.fromIndex));
     return;
   }
@@ -234,7 +235,7 @@ function configurationsAfter(world: World, member: Member, fromIndex: LogIndex) 
     configurationIndex: changes.newest().configuration.index,
     commitIndex: sequencer.highest() as LogIndex,
     version: "0.2.0",
-    rules: 1,
+    rules: newestRules,
   };
   const signed = encodeSigned(cluster, value.node, { $case: "configurationResponse", value });
   return seal(sha256, "configurationResponse", signed, (input) => engine.sign(input, key.secretSeed));

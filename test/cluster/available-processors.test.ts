@@ -1,5 +1,6 @@
 import test from "ava";
 import { availableProcessors } from "../../config/available-processors.ts";
+import { memoryLimit } from "../../config/processors.ts";
 
 const v1 = (root: string) =>
   `35 27 0:31 ${root} /sys/fs/cgroup/cpuset ro - cgroup cgroup rw,cpuset\n` +
@@ -52,4 +53,16 @@ test("quotas of other groups, and files that are missing or malformed, limit not
   t.is(processorsWith("", "", {}), 16);
   for (const text of ["", "100000", "0 0", "100000 0", "many words"])
     t.is(processorsWith("0::/", v2("/"), { "/sys/fs/cgroup/cpu.max": text }), 16, text);
+});
+
+test("the least memory limit of the enclosing groups applies", (t) => {
+  const limitWith = (groups: string, mounts: string, files: object) => {
+    const all = { "/proc/self/cgroup": `${groups}\n`, "/proc/self/mountinfo": mounts, ...files };
+    return memoryLimit((path) => all[path] ?? "");
+  };
+  const ofV2 = { "/sys/fs/cgroup/a/memory.max": "104857600\n", "/sys/fs/cgroup/a/b/memory.max": "max\n" };
+  t.is(limitWith("0::/a/b", v2("/"), ofV2), 100 * 2 ** 20);
+  const mount = "37 27 0:33 / /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n";
+  t.is(limitWith("3:memory:/a/b", mount, { "/sys/fs/cgroup/memory/a/memory.limit_in_bytes": "4096\n" }), 4096);
+  t.is(limitWith("0::/c", v2("/"), ofV2), process.constrainedMemory() || Infinity);
 });

@@ -26,13 +26,15 @@ test("a gateway's configuration reads back; one that would let strangers in is r
     origins: [],
   });
   t.deepEqual(accepted(read(renderGatewayConfig(config))), config);
-  t.like(accepted(read(least, { JUNO_GATEWAY_UNSIGNED: "false", JUNO_GATEWAY_HOSTS: "a.example,b.example" })).gateway, {
+  const env = { JUNO_GATEWAY_UNSIGNED: "false", JUNO_GATEWAY_HOSTS: "a.example,b.example" };
+  t.like(accepted(read(`${least}tokenFile = "token"\n`, env)).gateway, {
     unsigned: false,
     hosts: ["a.example", "b.example"],
   });
   for (const [more, reason] of [
     ['listen = "http://0.0.0.0:80"', /other machines reach this address; add tokenFile/],
     ['listen = "http://0.0.0.0:80"\ntokenFile = "token"\nflood = true', /flood: must be false/],
+    ['hosts = ["books.example"]', /hosts: others reach the gateway by these names; name a caller/],
     ['listen = "https://127.0.0.1:443"', /add the section \[tls\]/],
     ['listen = "http://127.0.0.1:80"\n[tls]\ncert = "c"\nkey = "k"', /would not be encrypted/],
     ['listen = "127.0.0.1:80"', /must be http:\/\/host:port or https:\/\/host:port/],

@@ -58,6 +58,12 @@ test("what is rendered reads back equal, with TLS and peers", (t) => {
   t.deepEqual(accepted(readNodeConfig(file, {}, {})), config);
 });
 
+test("a rendered file shows every key, since no page lists them", (t) => {
+  const text = renderNodeConfig(nodeDefaults(0, "node0"));
+  for (const key of Object.values(nodeKeys).flatMap(({ settings }) => Object.keys(settings)))
+    t.regex(text, new RegExp(`^(# )?${key} = `, "m"));
+});
+
 test("an item for the node itself is passed over", (t) => {
   const peer = (id: number, url: string) => `[[peer]]\nid = ${id}\nurl = "${url}"\n`;
   const file = write(t, `${least}${peer(0, "tcp://127.0.0.1:10000")}${peer(1, "tcp://127.0.0.1:10001")}`);

@@ -15,7 +15,7 @@ test("threads follow the limits of a container, and stop where more would not he
     [2, 4096, "spread", 1],
     [1, 4096, "single", 1],
   ] as const) {
-    const processors = usableProcessors(host, mebibytes * 2 ** 20);
+    const processors = usableProcessors(host, mebibytes * 2 ** 20 || Infinity);
     const memoryBytes = mebibytes * 2 ** 20 || 2 ** 36;
     const chosen = chooseLayout({ processors, memoryBytes, nodes: 1, syncMs: () => 0, longCommands: () => false });
     t.deepEqual([chosen.layout, verifierThreads(1, processors)], [layout, verifiers], `${host}, ${mebibytes} MiB`);

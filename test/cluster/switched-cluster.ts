@@ -25,7 +25,7 @@ const clientProgram = fileURLToPath(new URL("./switched-client.ts", import.meta.
 export async function startSwitchedCluster({ hosts: machines }: Hosts): Promise<SwitchedCluster> {
   const dir = mkdtempSync(join(tmpdir(), "juno-switched-"));
   const hosts = machines.slice(0, -1).map(({ address }) => address);
-  const made = await initCluster({ dir, nodes: hosts.length, clients: 1, hosts, threads: 1 });
+  const made = await initCluster({ dir, nodes: hosts.length, clients: 1, hosts, tls: false, threads: 1 });
   if (!made.ok) throw new Error(made.reason);
   const { nodes, clients } = made.value;
   const children = nodes.map(({ config }, i) => run(machines[i], [junoEntry, "start", "--config", config]));

@@ -28,7 +28,7 @@ test("a thread that oversleeps gets only the idle ticks before its next event", 
 const hindrances = {
   stopped: (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   busy: (ms) => {
-    for (const end = performance.now() + ms; performance.now() < end; );
+    for (const end = performance.now() + ms; performance.now() < end;);
   },
 };
 

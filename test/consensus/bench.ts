@@ -131,10 +131,10 @@ export function ping(term: number, node: number, claims: Claims = {}): Event {
   return { kind: "ping", value: { ...bare, seeking: false, hears: false, hub: false, ...claims } };
 }
 
-/** All other validators connect, and announce pings unless they are among `older`. */
-export function greetAll(state: State, older: readonly number[] = []): State {
+/** All other validators connect. */
+export function greetAll(state: State): State {
   for (const node of state.validators.filter((id) => id !== state.config.self))
-    step(state, { kind: "greeted", node, throughLeaderFrom: 0, readsPings: !older.includes(node) });
+    step(state, { kind: "greeted", node, throughLeaderFrom: 0, readsParts: true });
   return state;
 }
 

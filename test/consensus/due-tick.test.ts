@@ -122,7 +122,7 @@ test("a node that has only joined the others agrees with them on when a candidat
   const timedOut = follower(60);
   const joined = follower(40);
   step(joined, timeout(2, 1));
-  t.deepEqual([timedOut.backoff > 0, joined.backoff > 0], [true, false]);
+  t.deepEqual([timedOut.stall !== undefined, joined.stall !== undefined], [true, false]);
   // Node 3 has rank 1 in these terms.
   const waits = [2, 6, 10].map((term) =>
     [timedOut, joined].map((state) => {

@@ -1,4 +1,4 @@
-/** docs/internals/catching-up.md, Stages: SYNC and the learner do not fetch the same entries. */
+/** docs/internals/catching-up.md: SYNC and the learner do not fetch the same entries. */
 import test from "ava";
 import { chainEntries } from "../../consensus/log.ts";
 import { step } from "../../consensus/step.ts";

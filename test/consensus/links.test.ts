@@ -107,9 +107,9 @@ function flood(perTick: number) {
   return { longestTicks, ticks: state.tick };
 }
 
-test("a leader fills a narrow link, with less than an election timeout's bytes under way", (t) => {
+test("a leader fills a narrow link, and leaves about half an election timeout for lost packets", (t) => {
   const narrow = flood(400);
-  t.true(narrow.longestTicks < 100, `${narrow.longestTicks} ticks under way`);
+  t.true(narrow.longestTicks < 55, `${narrow.longestTicks} ticks under way`);
   t.true(narrow.ticks <= 275, `${narrow.ticks} ticks`);
 });
 

@@ -267,3 +267,21 @@ test("a node whose own TO is no longer recent sends it again when it completes a
   step(state, timeout(2, 1));
   t.true(messages(step(state, timeout(2, 2))).includes("TO(2) to everyone"));
 });
+
+test("a node whose store has no proof of its term sends a peer that is behind the TO for that peer's next term", (t) => {
+  const state = greetAll(core({}, { term: 5 as Term }));
+  t.deepEqual(messages(step(state, ping(2, 1))), ["PING(5, hears) to 1", "TO(3) to 1"]);
+  t.deepEqual(messages(step(state, ping(4, 1))), ["PING(5, hears) to 1", "TO(5) to 1"]);
+  t.deepEqual(messages(step(state, ping(5, 1))), []);
+  t.deepEqual(messages(step(state, ping(9, 1))), []);
+});
+
+test("a peer gets pings only while it is connected", (t) => {
+  const state = greetAll(following(1, 1));
+  const pingsNode2 = (): boolean => messages(ticks(state, 60)).includes("PING(1, seeking) to 2");
+  t.true(pingsNode2());
+  step(state, { kind: "disconnected", node: 2 as NodeId });
+  t.false(pingsNode2());
+  greetAll(state);
+  t.true(pingsNode2());
+});

@@ -6,8 +6,8 @@ import { seededRuns } from "../search-size.ts";
 const bases = fc.constantFrom(1, 2 ** 31 - 40, 2 ** 32 - 40, 1.8e15, Number.MAX_SAFE_INTEGER - 99);
 const changes = fc.array(fc.tuple(fc.array(fc.nat(99), { maxLength: 60 }), fc.nat(3), fc.boolean()));
 
-test("it has the same members as a Set, and keeps nothing once they are gone", (t) => {
-  fc.assert(
+test("it has the same members as a Set, and keeps nothing once they are gone", async (t) => {
+  await fc.assert(
     fc.property(bases, changes, (base, all) => {
       const [set, model] = [new Map() as RequestSet, new Set<number>()];
       const ids = Array.from({ length: 100 }, (_, i) => base + i);

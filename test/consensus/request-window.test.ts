@@ -27,14 +27,14 @@ function model() {
   };
 }
 
-test("each request is new, a repeat or stale, after any sequence of requests", (t) => {
+test("each request is new, a repeat or stale, after any sequence of requests", async (t) => {
   // Steps within the window, across its end, by exactly its width, and far beyond.
   const step = fc.oneof(
     fc.integer({ min: -requestWindowWidth - 5, max: 50 }),
     fc.integer({ min: 1, max: requestWindowWidth + 2 }),
     fc.constantFrom(requestWindowWidth - 1, requestWindowWidth, requestWindowWidth + 1, 2 ** 40),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 2 ** 50 }), fc.array(step, { maxLength: 60 }), (start, steps) => {
       const window = createRequestWindow();
       const expected = model();

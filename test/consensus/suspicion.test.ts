@@ -1,4 +1,4 @@
-/** docs/internals/slow-leaders.md: one follower, and how long its commands wait. Timers are the defaults: a tick is 10 ms. */
+/** docs/internals/elections.md, Slow leaders: one follower, and how long its commands wait. Timers are the defaults: a tick is 10 ms. */
 import test from "ava";
 import { uncommittedWorkMax } from "../../consensus/pacing/limits.ts";
 import type { Effect } from "../../consensus/protocol.ts";

@@ -19,9 +19,9 @@ function takeAll(turns: Turns<Item>, countMax = Number.POSITIVE_INFINITY): Item[
 const costs = fc.integer({ min: 0, max: 1000 });
 const items = fc.array(fc.record({ client: fc.integer({ min: 0, max: 5 }), cost: costs }), { maxLength: 200 });
 
-test("each item comes out once, in its client's order, after any mix of adding and taking", (t) => {
-  fc.assert(
-    fc.property(items, fc.infiniteStream(fc.integer({ min: 0, max: 3 })), (added, pauses) => {
+test("each item comes out once, in its client's order, after any mix of adding and taking", async (t) => {
+  await fc.assert(
+    fc.property(items, fc.iterator(fc.integer({ min: 0, max: 3 }), { minLength: Infinity }), (added, pauses) => {
       const turns = createTurns<Item>(quantum);
       const taken: Item[] = [];
       added.forEach((item, number) => {
@@ -42,9 +42,9 @@ test("each item comes out once, in its client's order, after any mix of adding a
   );
 });
 
-test("clients with waiting items get equal shares, up to two turns and two items", (t) => {
+test("clients with waiting items get equal shares, up to two turns and two items", async (t) => {
   const clients = fc.array(costs, { minLength: 2, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(clients, fc.integer({ min: 1, max: 300 }), (costOf, count) => {
       const turns = createTurns<Item>(quantum);
       costOf.forEach((cost, client) => {

@@ -1,4 +1,4 @@
-/** docs/internals/replication.md, Votes through the leader, Lost messages. The shortest election timeout is 50 ticks. */
+/** docs/internals/consensus.md, Votes through the leader, Commit. The shortest election timeout is 50 ticks. */
 import test from "ava";
 import { count, countCertificate, createEvidenceBook } from "../../consensus/evidence-book.ts";
 import type { State } from "../../consensus/state.ts";
@@ -8,7 +8,7 @@ import type { Digest, LogIndex, NodeId } from "../../wire/types.ts";
 import { append, certificate, commands, core, genesis, leading, messages, proof, signature, ticks } from "./bench.ts";
 
 const greet = (state: State, node: number, throughLeaderFrom: number) =>
-  messages(step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom, readsPings: true }));
+  messages(step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom }));
 
 /** Node 0 under leader 1, with the `throughLeaderFrom` of all four nodes. */
 function follower([throughLeaderFrom = 0, ...ofPeers]: number[]): State {

@@ -93,8 +93,8 @@ async function historyOf(deal: Deal): Promise<Omit<DealStep, "index">[]> {
 }
 
 async function sell(name: string): Promise<void> {
-  await seller.call.offer?.({ name, order: order(1) });
-  await buyer.call.buy?.({ name, buyer: principalOf(east), count: 1 }, { expect: limit(-1) });
+  const offered = await seller.call.offer?.({ name, order: order(1) }, { after: (await seller.state()).steps });
+  await buyer.call.buy?.({ name, buyer: principalOf(east), count: 1 }, { expect: limit(-1), after: offered?.step });
 }
 
 test.serial("running gateways become partners, and refuse a card that is not its client's", async (t) => {
@@ -153,17 +153,15 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
     );
     const ask = () => buyer.query(`get orders["${mark}"].seller == @north`);
     replace.run('"names":', '"other":', id);
-    const unknown = await ask();
-    t.is(unknown.value, false);
-    t.regex(String(unknown.warnings), /@north is read as in public calls.* @north-gateway for the party/);
-    t.regex((await east.juno("deal", "call", id, 'buy("none", @east, 1)')).stderr, /; @east is read/);
+    await t.throwsAsync(ask(), { message: /@north has two meanings.* @north-gateway for the party/ });
+    t.regex((await east.juno("deal", "call", id, 'buy("none", @east, 1)')).stderr, /@east has two meanings/);
     db.prepare("INSERT INTO card_names VALUES (?)").run(id);
     t.is((await ask()).value, true);
     replace.run('"other":', '"names":', id);
   }
   t.is(await failureOf(buyer.send({ command: 'buy("tea", @south, 1)' })), "400 malformed never");
   const buy = (count: number, options: object) =>
-    buyer.call.buy?.({ name: mark, buyer: principalOf(east), count }, options) as Promise<DealStep>;
+    buyer.call.buy?.({ name: mark, buyer: principalOf(east), count }, { after: 1, ...options }) as Promise<DealStep>;
   t.is(await failureOf(buy(30, {})), "422 refused never", "no expect");
   t.is(await failureOf(buy(30, { expect: limit(-23_999) })), "422 refused never", "a limit one below");
   t.is(await failureOf(buy(40, { expect: limit(-32_000) })), "422 refused never", "too little money");
@@ -184,7 +182,7 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
   t.deepEqual([await balanceOf(east), await balanceOf(north)], ["6000", "24000"]);
   t.deepEqual(await historyOf(seller), await historyOf(buyer));
   t.is(await east.must("deal", "get", id.slice(0, 8), `terms-${mark}.txt`), readFileSync(terms, "utf8"));
-  t.like(await seller.call.offer?.({ name: "typed", order: order(5) }), { value: [mark, 5n] });
+  t.like(await seller.call.offer?.({ name: "typed", order: order(5) }, { after: 2 }), { value: [mark, 5n] });
 });
 
 test.serial("competing steps each end as done or stale, and a party's own steps never compete", async (t) => {
@@ -519,7 +517,10 @@ test.serial(
     await cluster.agreement();
     await north.must("backup", "north", backup);
     const buy = () =>
-      buyer.call.buy?.({ name: "tea", buyer: principalOf(east), count: 1 }, { expect: limit(-7), key: "tea" });
+      buyer.call.buy?.(
+        { name: "tea", buyer: principalOf(east), count: 1 },
+        { expect: limit(-7), key: "tea", after: 1 },
+      );
     await buy();
     const seal = kept[0]?.seals[0] ?? "";
     await buyer.erase(seal);
@@ -530,6 +531,8 @@ test.serial(
       ...[0, 1, 2].map((id) => cluster.end(id, "SIGKILL")),
     ]);
 
+    for (const copy of ["north/data", "gateway/data/results.sqlite"])
+      rmSync(join(north.dir, copy), { recursive: true });
     const dir = join(root, "successor/north");
     const places = ["--genesis", join(north.dir, "genesis.json"), "--dir", dir, "--base-port", "0"];
     const recovered = await runJunoHere(["recover", backup, "-n", "1", "--threads", "1", ...places]);

@@ -8,6 +8,7 @@ import test from "ava";
 import { dealModuleHash } from "../../deals/public-step.ts";
 import { addressOf, openDealFolder } from "../../gateway/deals/cards.ts";
 import { requestsMax } from "../../gateway/deals/limits.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { type Deal, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
@@ -97,7 +98,7 @@ test.serial("a partner gets no comment, and an imported module pays", async (t) 
   id = await north.must("deal", "open", file, "--with", "east", "--attach", saved("terms.txt", "copper"));
   t.deepEqual(filesWith(east.dir, "West gets a"), []);
   [seller, buyer] = [await north.ledger().deals.get(id), await east.ledger().deals.get(id)];
-  await buyer.send(buy);
+  await buyer.send(buy, { after: 0 });
   t.is(await earned(), 5);
   const { stdout } = await verify(await north.must("deal", "disclose", id, "--all"));
   t.regex(
@@ -118,7 +119,7 @@ test.serial("a party runs and discloses its own copy of a contract, whatever sou
   await east.must("deal", "allow", "--remove", "sale");
   t.is(await east.must("deal", "query", deal, "1 + 1"), "2");
   await east.must("deal", "allow", pathOf("sale.hop"));
-  t.like(await post(`/${deal}/steps`, { call: buy }), { step: 1 });
+  t.like(await post(`/${deal}/steps`, { call: buy, after: 0 }), { step: 1 });
   const proof = await east.must("deal", "disclose", deal, "--all");
   t.regex((await verify(proof)).stdout, /all calls replay/);
   t.is((await verify(JSON.stringify({ ...JSON.parse(proof), sources: "" }))).code, 5);
@@ -130,9 +131,47 @@ test.serial("a call follows the step that it names, and a party's own calls neve
   t.regex((await east.juno("deal", "call", id, buy.command, "--after", "0")).stderr, /Stale/);
   t.like(await post(`/${id}/steps`, { call: { ...buy, after: 0 } }), { status: 400 });
   t.like(await post(`/${id}/steps?after=0`, { call: buy }), { status: 400 });
-  const taken = await Promise.all([step, head, undefined].map((after) => buyer.send(buy, { after })));
+  const taken = await Promise.all([step, head, step].map((after) => buyer.send(buy, { after })));
   t.deepEqual(taken.map((one) => one.step - step).toSorted(), [1, 2, 3]);
   t.true((await post("", { with: ["x".repeat(100_000)] })).detail.length < 200);
+});
+
+test.serial("without after, a call is stale after any step of a partner since its party's last call", async (t) => {
+  const opened = await north.must("deal", "open", pathOf("sale.hop"), "--with", "east");
+  const [offering, buying] = [await north.ledger().deals.get(opened), await east.ledger().deals.get(opened)];
+  await t.throwsAsync(buying.send(buy), { code: "stale" }, "the opening is unread");
+  await buying.send(buy, { after: 0 });
+  t.like(await buying.send(buy), { step: 2 });
+  await offering.attach([{ name: "price", content: "8000" }]);
+  const unread = await east.juno("deal", "call", opened, buy.command, "--expect", ...buy.expect);
+  t.is(unread.code, 1);
+  t.regex(unread.stderr, /Stale.*after/);
+  await buying.attach([{ name: "note", content: "" }]);
+  await t.throwsAsync(buying.send(buy), { code: "stale" }, "a document of its own does not count as reading");
+  t.like(await buying.send(buy, { after: 3 }), { step: 5 });
+});
+
+test.serial("deals refuse the code that publish refuses, and open none under older rules", async (t) => {
+  const owing = "table owed : Nat => Nat\ncommand charge (who, n : Nat) = put owed[who] = get owed[who] or 0 + n";
+  const file = saved("tab.hop", `module tab\n${owing}\n`);
+  const loop = "command sum (ps : List(Nat)) =\n  let total = 0\n  for p in ps { let total = total + p }\n  total";
+  const lossy = saved("sum.hop", `module sum\n${loop}\n`);
+  for (const args of [
+    ["allow", file],
+    ["open", file],
+    ["allow", lossy],
+  ]) {
+    const { code, stderr } = await east.juno("deal", ...args);
+    t.is(code, 2);
+    t.regex(stderr, /tab.hop:3:\d+: error|sum.hop:4:\d+: error.*total/);
+  }
+  const [allowed, ...others] = openDealFolder(pathOf("cluster/client0/deals"), t.fail).contracts();
+  t.deepEqual([allowed?.rules, others], [newestRules, []]);
+  writeFileSync(allowed?.file ?? "", JSON.stringify({ ...allowed, rules: 4 }));
+  t.regex((await post("", { contract: "sale" })).detail, /allow it again/);
+  t.regex((await north.juno("deal", "open", pathOf("sale.hop"), "--with", "east")).stderr, /east .* allow it again/);
+  t.like(await buyer.send(buy), { payments: [{ n: "5" }] }, "an open deal goes on");
+  await east.must("deal", "allow", pathOf("sale.hop"));
 });
 
 test.serial("a silent partner delays only its own deals, and no old call runs on its next step", async (t) => {
@@ -192,7 +231,7 @@ test.serial("after a migration of std/money, the admins alone make deals pay aga
     );
   const before = await earned();
   for (const deal of [id, await north.must("deal", "open", pathOf("sale.hop"), "--with", "east")]) {
-    t.like(await post(`/${deal}/steps`, { call: buy }), { status: 200 });
+    t.like(await post(`/${deal}/steps`, { call: buy, ...(deal !== id && { after: 0 }) }), { status: 200 });
     t.is((await verify(await east.must("deal", "disclose", deal, "--all"))).code, 0);
   }
   t.is(await earned(), before + 10);

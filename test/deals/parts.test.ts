@@ -32,6 +32,7 @@ import {
 } from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { rebindsDeal } from "../../hopper/ir/rebinds-deal.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts } from "../../state-machine/contracts.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
@@ -111,7 +112,7 @@ command move (from, to : Nat) = put new tokens[to] = (take tokens[from] else Mis
 command fill (from, count : Nat, text : Text) = for i in range(count) { put texts[from + i] = text }
 `);
 
-test("a tried call leaves the state as it was, and then has the same outcome when it is applied", (t) => {
+test("a tried call leaves the state as it was, and then has the same outcome when it is applied", async (t) => {
   const small = fc.nat(3);
   const calls = fc.oneof(
     fc.record({ at: small, text: fc.string() }).map((args) => shelf.call("write", { ...args })),
@@ -128,7 +129,7 @@ test("a tried call leaves the state as it was, and then has the same outcome whe
     if (tried.ok && isKept) for (const one of [machine, untried]) t.true(applyCall(one, call, tried.value.outcome));
     t.deepEqual(exportContracts(machine.contracts), exportContracts(untried.contracts));
   });
-  fc.assert(property, seededRuns(200));
+  await fc.assert(property, seededRuns(200));
   t.is(accepted(openMachine(sha256, shelf.item, exportContracts(machine.contracts))).stateBytes, machine.stateBytes);
 });
 
@@ -338,7 +339,7 @@ function follow({ own, store }: { own: Surroundings; store: Store }, head: strin
     if (effect.kind === "write") write(store, effect.write);
 }
 
-test("no byte of an erased or dropped document stays in the files, wherever SQLite has moved its row", (t) => {
+test("no byte of an erased or dropped document stays in the files, wherever SQLite has moved its row", async (t) => {
   const plans = fc.array(fc.record({ sizes: fc.array(fc.nat(300), { maxLength: 12 }), isDropped: fc.boolean() }), {
     minLength: 12,
     maxLength: 20,
@@ -378,7 +379,7 @@ test("no byte of an erased or dropped document stays in the files, wherever SQLi
     t.true(purge(store));
     t.deepEqual([found(), store.usage(ann).bytes], [[], 0]);
   });
-  fc.assert(property, seededRuns(8));
+  await fc.assert(property, seededRuns(8));
 });
 
 test("documents that are fetched in any order lie only in overflow pages, and leave no copy when they are erased", (t) => {
@@ -468,11 +469,27 @@ test("a store of version 0.4 keeps the contracts of its deals, also those that a
   using party = openParty("ann");
   hold(party.store, "deal", undefined, [tab.item, new Uint8Array(0)]);
   follow(party, "deal", 1);
-  party.store.db.exec("DROP TABLE arrival; DROP TABLE receipt; DROP TABLE contract");
+  party.store.db.exec("DROP TABLE receipt; DROP TABLE contract");
   party.store.db.close();
   const store = openStore(party.file, ann, "09", "build");
   using _ = store.db;
   t.is(machineAt(new Map(), store, store.deal("deal") as Deal).module.path, "tab");
+});
+
+test("a deal keeps the rules of its opening when its contract is allowed again, and a new one has the newest", (t) => {
+  using party = openParty("ann");
+  const { own, store } = party;
+  const under = (rules: number) => encodeContract({ ...(decodeContract(tab.item) as DealContract), rules });
+  hold(store, "deal", undefined, [under(4), new Uint8Array(0)]);
+  follow(party, "deal", 1);
+  t.is(store.allowed(store.deal("deal")?.contract?.hash ?? "")?.rules, newestRules);
+  t.is(machineAt(new Map(), store, store.deal("deal") as Deal).contracts.machine.rules.number, 4);
+  const answers = [4, newestRules - 1, newestRules, newestRules + 1].map((rules) => {
+    const proposal = opening([]);
+    const items = proposal.items.with(1, { salt, content: under(rules) });
+    return answerTo(own, store, { ...proposal, items });
+  });
+  t.deepEqual(answers, ["refused", "refused", "signed", "refused"]);
 });
 
 test("only the standard std/deal can move to another std/money, and only from rules 5 on", (t) => {

@@ -10,7 +10,7 @@ import { bytesValue, dealModuleHash, principalText } from "../../deals/public-st
 import { type Machines, machineAt } from "../../gateway/deals/machines.ts";
 import { openStore, type Store } from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
-import { rulesOf } from "../../hopper/ir/rules.ts";
+import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
 import { hexOf } from "../../hopper/run/print/show.ts";
 import type { Bytes, Data, List } from "../../hopper/run/value.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -48,7 +48,7 @@ export function contractOf(source: string): TestContract {
   const module = accepted(checkSource({ file: "test.hop", text: source }));
   const { path, hash } = module;
   return {
-    item: encodeContract({ rules: 4, path, hash, modules: [{ path, source }] }),
+    item: encodeContract({ rules: newestRules, path, hash, modules: [{ path, source }] }),
     call: (command, args, gas = 1_000_000) =>
       encodeContractCommand(accepted(encodeCall({ module: path, command, args, gas }, () => module))),
   };
@@ -68,8 +68,8 @@ command give (u : Unit, by, to : Principal, n : Nat) signed by by =
 
 export const usd: { readonly issuer: string; readonly code: string } = { issuer: principalNamed("bank"), code: "USD" };
 
-const contracts = createContracts({ sha256, rules: rulesOf(4), signatures: { cluster, verify } });
-const anyone = { has: () => true };
+const contracts = createContracts({ sha256, rules: rulesOf(newestRules), signatures: { cluster, verify } });
+const anyone = { has: () => true, [Symbol.iterator]: () => [].values() };
 for (const path of ["std/money", "std/deal"]) {
   const payload = encodeContractCommand({ kind: "publish", path, source: standard(path) });
   runContractCommand(contracts, payload, { signers: anyone, now: 1, index: 1 });

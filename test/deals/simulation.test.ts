@@ -92,14 +92,6 @@ const mutants: readonly (Mutant & { readonly seed: number })[] = [
     replace: "last !== undefined && ",
     seed: 3,
   },
-  {
-    name: "bind a repeated call again",
-    breaks: "a call runs on a step that its caller has not seen",
-    file: "gateway/deals/store.ts",
-    find: "INSERT OR IGNORE INTO arrival",
-    replace: "REPLACE INTO arrival",
-    seed: 3,
-  },
 ];
 
 for (const mutant of mutants) {

@@ -19,7 +19,7 @@ import {
 import { createParty, type Party, step } from "../../deals/step.ts";
 import { machineAt } from "../../gateway/deals/machines.ts";
 import { stepsBefore } from "../../gateway/deals/partner-answers.ts";
-import { dealsWithPendingSteps, headAtArrival, write } from "../../gateway/deals/store.ts";
+import { dealsWithPendingSteps, write } from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
 import { encodeExpectation } from "../../state-machine/typed-call.ts";
@@ -52,6 +52,8 @@ type Wish = {
   head?: string;
   /** The number of the last step that its party had when it first asked. */
   read?: number | undefined;
+  /** The head of that step. */
+  after?: string | undefined;
 };
 
 type World = {
@@ -237,9 +239,10 @@ function request(world: World, wish: Wish): void {
   const { members, deal = "" } = world;
   followAll(world, by, world.random.chance(0.8) || world.isHealed ? tip(world).index : 0);
   const limit = { table: "purse", unit: usd, account: { owner: by.id, name: "main" }, least: -(pays?.n ?? 0) };
+  wish.after ??= pays && by.disk.store.deal(deal)?.head;
   const asked: Request = {
     key,
-    after: pays && (headAtArrival(by.disk.store, deal, key) ?? ""),
+    after: pays && (wish.after ?? ""),
     target: pays === undefined ? { parties: members.map(({ id }) => id) } : { deal },
     action: pays === undefined ? tab.item : tab.call("give", { u: usd, by: by.id, to: pays.to.id, n: pays.n }),
     documents: [encodeDocument({ name: "note", type: "text/plain", content: Buffer.from(key) })],

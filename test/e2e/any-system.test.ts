@@ -1,6 +1,7 @@
 /** The tour that GitHub's workflow runs on Windows and macOS, here as it is and with Windows' traits imitated, and what Windows refuses. */
 import { execFile, spawnSync } from "node:child_process";
-import { readdirSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -40,7 +41,11 @@ for (const [line, reason] of Object.entries(refusals)) {
 async function outputAsOnWindows(cwd: string, modules: readonly string[], script: string): Promise<string> {
   const urls = modules.map((module) => pathToFileURL(join(import.meta.dirname, "../..", module)).href);
   const imports = `const juno = Object.assign({}, ...(await Promise.all(${JSON.stringify(urls)}.map((url) => import(url)))));`;
-  const args = ["--require", traits, "--input-type=module", "--eval", imports + script];
+  // A file, since threads cannot start in a program that is given with --input-type.
+  using folder = mkdtempDisposableSync(join(tmpdir(), "juno-script-"));
+  const file = join(folder.path, "script.mjs");
+  writeFileSync(file, imports + script);
+  const args = ["--require", traits, file];
   return (await promisify(execFile)(process.execPath, args, { cwd, timeout: 120_000 })).stdout;
 }
 
@@ -78,4 +83,28 @@ test.serial("as on Windows, a reader that writes no request gets no status", asy
   const cwd = temporaryFolder(t);
   t.deepEqual(JSON.parse(await outputAsOnWindows(cwd, modules, script)), ["", { ok: true, value: { term: 7 } }]);
   t.deepEqual(readdirSync(cwd), []);
+});
+
+test.serial("as on Windows, a gateway answers nobody without the token that init writes and up shows", async (t) => {
+  const modules = [
+    "cluster/ops/init/init-cluster.ts",
+    "config/gateway-config.ts",
+    "gateway/start-gateway.ts",
+    "cli/cluster/up-gateway.ts",
+  ];
+  const script = `
+    await juno.initCluster({ dir: "cluster", nodes: 1, clients: 1, basePort: 0, gateway: true });
+    const file = "cluster/gateway/config.toml";
+    const config = juno.readGatewayConfig(file, {}, {}).value;
+    const [link] = juno.browserLines(file, {});
+    for (const tokenFile of [config.gateway.tokenFile, undefined]) {
+      const gateway = { ...config.gateway, tokenFile };
+      const started = await juno.startGateway({ ...config, gateway }, { env: {}, onNote: () => {} });
+      if (!started.ok) throw new Error(started.reason);
+      const { url, stop } = started.value;
+      for (const more of [{}, { authorization: "Bearer " + link.split("/#token=")[1] }])
+        console.log((await fetch(url + "/v1/genesis", { headers: { connection: "close", ...more } })).status);
+      await stop();
+    }`;
+  t.is(await outputAsOnWindows(temporaryFolder(t), modules, script), "401\n200\n401\n401\n");
 });

@@ -1,6 +1,6 @@
 /** New versions of an application in a running cluster. */
 import { once } from "node:events";
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -130,7 +130,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   const reading = eventually("the own write", () =>
     Promise.all([http.query("application", "count"), http.entries(-1)]).catch(() => undefined),
   );
-  t.regex((await openLedger(url).query("application", "count")).text, /^v2/);
+  t.regex((await openLedger(url, { staleReads: true }).query("application", "count")).text, /^v2/);
   await juno(t, 0, away, "application", "add", third);
   const [read, [last]] = await reading;
   t.is(read.text, `v3 ${results.length}`);
@@ -172,6 +172,7 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   await cluster.agreement();
   t.is((await ledger.query("application", "count")).text, `v3 ${results.length}`);
   for (const node of [0, 1, 2, 3, 4]) await cluster.end(node, "SIGKILL");
+  for (const data of globSync(join(dir, "*/data"))) rmSync(data, { recursive: true });
 
   const next = join(dir, "next");
   const recover = [
@@ -247,10 +248,12 @@ test.serial("a gateway waits for its checkpoint's version, and scripts get the h
   await juno(t, 0, dir, "application", "upgrade", second, ...patient);
   const configWith = (env: Record<string, string>) => must(readGatewayConfig(cluster.layout.gateway, env, {}));
   const first = must(await startGateway(configWith({}), { env: {}, onNote: () => undefined }));
-  await eventually("the gateway's checkpoint", async () => {
-    await ledger.sendAll(Array<string>(100).fill("add"));
-    return existsSync(join(dir, "gateway/data/checkpoint")) || undefined;
-  }).finally(first.stop);
+  // The gateway downloads this checkpoint. Further commands would replace it at the node before a slow download ends.
+  const hasCheckpoint = async () => existsSync(join(dir, "gateway/data/checkpoint")) || undefined;
+  await ledger
+    .sendAll(Array<string>(100).fill("add"))
+    .then(() => eventually("the gateway's checkpoint", hasCheckpoint))
+    .finally(first.stop);
 
   const away = moveAway(dir, "gateway");
   const config = configWith({ JUNO_GATEWAY_APPLICATION: join(away, "application.mjs") });

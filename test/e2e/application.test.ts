@@ -45,7 +45,6 @@ test.serial("clients, verbs and the gateway pass commands on unparsed, and contr
     output,
     talk: output,
     terminal: false,
-    noColor: "1",
   });
   t.regex((await output.end().toArray()).join(""), /result>> {"value":"2"/);
 

@@ -12,6 +12,8 @@ import { showReceipt } from "../../client/shown-outcome.ts";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
+import { publish } from "../state-machine/keyed-ledger.ts";
+import { released } from "../state-machine/released/sources.ts";
 import { httpOf } from "./application-cluster.ts";
 import { makeCluster } from "./cluster-processes.ts";
 
@@ -52,28 +54,33 @@ test.serial("publish refuses an import that is not the file here, and stops at t
   await juno(t, 1, "contract", "publish", swapped);
 });
 
+test.serial("publish names the imports that have to be published first", async (t) => {
+  const rates = file("order/rates.hop", fees("rates", 1));
+  const kiosk = file("order/kiosk.hop", shop("kiosk", "rates"));
+  t.regex(await juno(t, 1, "contract", "publish", kiosk), /publish its imports first; .* does not have rates$/);
+  await juno(t, 0, "contract", "publish", rates, kiosk);
+});
+
 test.serial("an import stays what was checked if it is upgraded before the command arrives", async (t) => {
   const head = ` upgrade by ${await who(t, 1)}`;
   await juno(t, 0, "contract", "publish", file("race/toll.hop", fees("toll", 1, head)));
   const module = { path: "road", text: shop("road", "toll"), file: file("race/road.hop", shop("road", "toll")) };
   await using client = await cluster.client();
-  const bound = bindImports(createBinder(sourceFinder(), 3, (await publishedModules(client, {}))?.modules), module);
+  const bound = bindImports(createBinder(sourceFinder(), 3, (await publishedModules(client, {})).modules), module);
   await juno(t, 0, "contract", "publish", "--client", "1", file("later/toll.hop", fees("toll", 999, head)));
-  const source = bound.ok ? bound.value.source : "";
+  const source = bound.ok ? bound.value : "";
   t.true(showReceipt(await client.send(encodeContractCommand({ kind: "publish", path: "road", source }))).ok);
   t.regex(await juno(t, 0, "contract", "query", "road", "fee()"), /^1 for/);
 });
 
-const setUp = () => [
-  "std/money",
-  "std/account",
-  file("set/cost.hop", fees("cost", 1)),
-  file("set/till.hop", shop("till", "cost")),
-];
+const setUp = () => ["std/money", file("set/cost.hop", fees("cost", 1)), file("set/till.hop", shop("till", "cost"))];
 
 test.serial("a set-up script runs twice", async (t) => {
   t.notRegex(await juno(t, 0, "contract", "publish", ...setUp()), /already/);
-  t.is((await juno(t, 0, "contract", "publish", ...setUp())).match(/^Published already: /gm)?.length, 4);
+  t.is((await juno(t, 0, "contract", "publish", ...setUp())).match(/^Published already: /gm)?.length, 3);
+  t.regex(await juno(t, 1, "contract", "publish", "std/account"), /rules 3 do not know today's std\/account/);
+  await using client = await cluster.client();
+  t.true(showReceipt(await client.send(encodeContractCommand(publish(released("account-of-0.3"))))).ok);
 });
 
 test.serial("sign and submit print no control or invisible character of a command", async (t) => {
@@ -100,17 +107,15 @@ test.serial("sign and submit print no control or invisible character of a comman
   }
 });
 
-test.serial("under rules 3, the eighth rotation warns", async (t) => {
-  for (let i = 1; i < 8; i++) t.notRegex(await juno(t, 0, "keys", "rotate", "client2"), /warning/);
-  t.regex(await juno(t, 0, "keys", "rotate", "client2"), /8 former keys.* rules 4, or .*keys reclaim client2/);
+test.serial("under older rules, a rotation that would move a name is refused", async (t) => {
+  t.regex(await juno(t, 2, "keys", "rotate", "client2"), /under rules 3, @client2 would .* First: .*rules 7/);
 });
 
 test.serial("under rules 4 the same set-up is still there, and new modules import it", async (t) => {
   t.regex(await juno(t, 1, "quota"), /need rules 4/);
   await juno(t, 0, "rules", "4");
   t.regex(await juno(t, 1, "contract", "publish", "std/account"), /of an earlier release, which only the admins/);
-  const again = setUp().filter((one) => one !== "std/account");
-  t.is((await juno(t, 0, "contract", "publish", ...again)).match(/^Published already: /gm)?.length, 3);
+  t.is((await juno(t, 0, "contract", "publish", ...setUp())).match(/^Published already: /gm)?.length, 3);
   await juno(
     t,
     0,

@@ -1,9 +1,10 @@
 /** `--against` with real clusters. test/pages/experiment.test.ts has its printed verdict. */
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { threadsObstacle } from "../../bench/harness/thread-times.ts";
+import { verdictLines } from "../../bench/sides/comparison-report.ts";
 import { junoVersion } from "../../config/version.ts";
 import { leftNothing, measured } from "./bench-measured.ts";
 import { benchFolders, runBenchHere } from "./bench-process.ts";
@@ -48,6 +49,22 @@ withGit("each side runs its own nodes with their own defaults, and the result na
   if (threadsObstacle() === undefined) t.true(figures.has("CPU of the leader's receiver per command"));
 });
 
+withGit("the verb is a comparison in which the other side also runs its own client (needs git)", async (t) => {
+  const client = join(other, "client/client.ts");
+  const mark = "globalThis.otherClientsLoaded = (globalThis.otherClientsLoaded ?? 0) + 1;";
+  t.is(Object(globalThis).otherClientsLoaded, undefined);
+  appendFileSync(client, mark);
+  const run = await measured(t, `against ${other} --quick -n 1 --keys 2 --accounts 10 --commands 32 --warm-up 0`, {
+    pictures: ["against-ratio"],
+  });
+  const { comparison, settings } = run;
+  t.is(Object(globalThis).otherClientsLoaded, 1);
+  t.regex(verdictLines(run).join("\n"), /^Sides: .* Each runs its own client\.$/m);
+  t.like(settings, { nodes: [1], otherClient: true });
+  t.like(comparison.loads, [{ name: "nodes=1, batched" }, { name: "nodes=1, single" }]);
+  t.true(comparison.loads.every(({ figures }) => figures.some(({ metric }) => metric.startsWith("CPU of all nodes"))));
+});
+
 withGit("a comparison that cannot work is refused before anything starts (needs git)", async (t) => {
   const folders = benchFolders(t);
   const refuses = async (reason: RegExp, ...flags: string[]): Promise<void> => {
@@ -58,6 +75,7 @@ withGit("a comparison that cannot work is refused before anything starts (needs 
   };
   await refuses(/is not a checkout of Juno/, folders.temporary);
   await refuses(/leave out --against or --hosts/, other, "--hosts", "hosts.toml");
+  await refuses(/leave out --generators or --other-client/, other, "--other-client", "--generators", "2");
   replaceIn(join(other, "package.json"), junoVersion(), "0.8.0");
   await refuses(/--processes needs 0\.9 or newer/, other, "--processes", "1");
   renameSync(join(other, "node_modules"), join(other, "aside"));

@@ -1,4 +1,5 @@
 /** The benchmarks' faulty members, on real processes. */
+import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { momentMetrics, othersMetric, victimMetric } from "../../bench/faults/fault.ts";
 import { faultKinds } from "../../bench/faults/fault-kinds.ts";
@@ -8,6 +9,7 @@ import { measureFlood } from "../../bench/harness/measure-flood.ts";
 import { type Session, silentSession } from "../../bench/harness/session.ts";
 import { demoOf } from "../../bench/harness/workloads.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { isLongForm } from "../search-size.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";
@@ -25,6 +27,20 @@ test.serial("a leader that equivocates is noticed and replaced, and the others k
     /^The leader (node\d) signed two .*both batches with the signatures of \1\..*was replaced after .*have the same log.*same state.*Acct2 grew by [1-9]/s,
   );
   t.true(oneOf(run.rows, momentMetrics.noticed) < oneOf(run.rows, momentMetrics.replaced));
+});
+
+test.serial("recovery measures an application with its own workload, and leaves out the queries", async (t) => {
+  const load = "--application examples/key-value/store.mjs --workload examples/key-value/ycsb.mjs --keys 2";
+  const run = await measured(t, `recovery --quick --rate 200 --warm-up 0 --fault equivocate ${load}`);
+  t.like(run.settings, { workload: "ycsb.mjs", application: "store.mjs", keys: 2 });
+  t.regex(storyOf(run, "equivocate"), /The load got \d+ answers, and the log has exactly as many/);
+  t.regex(run.notes.join(), /queries .* are not in the figures/);
+  for (const [flags, reason] of [
+    [`${load} --fault censor`, /censor sends commands of the demo/],
+    ["--workload balances", /needs a workload that has commands/],
+    ["--application examples/key-value/store.mjs", /give them with --workload/],
+  ] as const)
+    t.regex((await runJunoHere(["bench", "recovery", ...flags.split(" ")])).stderr, reason);
 });
 
 if (isLongForm)
@@ -77,10 +93,10 @@ test.serial("a run fails if its fault did not happen, or if a command is missing
     settings: new Map(),
   };
   const variant = { label: "", nodes: 4, set: [] };
-  // From rules 4 on, validators report their clocks after the first entries, so the cluster would not be idle yet.
-  const workload = { ...demoOf(1), rules: 3 };
-  await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload }, session);
-  t.like(await faulty.cluster.statuses(), Array(4).fill({ rules: 3 }));
+  await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload: demoOf(1) }, session);
+  // Validators report their clocks and states after the first entries, once a second. Then the cluster is idle.
+  const commits = async () => (await faulty.cluster.statuses()).map(({ commitIndex }) => commitIndex).join();
+  for (let before = ""; before !== (await commits()); await sleep(4000)) before = await commits();
   const { begin, audit } = await faulty.prepareRun();
   // Without load, the leader sends no batch that a relay could change.
   await t.throwsAsync((await begin()).end(), { message: /^the fault did not happen/ });

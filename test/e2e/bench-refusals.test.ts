@@ -106,7 +106,7 @@ if (isLongForm)
 
 if (isLongForm)
   test.serial("bench against", async (t) => {
-    await measuredWith(t, `against ${resolve(".")} --nodes 1 --keys 1 --runs 1`);
+    await measuredWith(t, `against ${resolve(".")} --nodes 1 --keys 1 --commands 32 --runs 3`);
   });
 
 test.serial("a running cluster, in floods and at a steady rate", async (t) => {

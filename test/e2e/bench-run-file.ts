@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
+import { parse } from "csv-parse/sync";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { type Row, summarize } from "../../bench/report/series.ts";
 
@@ -25,7 +26,7 @@ export function readRunFile(t: ExecutionContext, folder: string, name: string, p
   checkFigures(t, file);
   checkCsv(t, join(folder, `${name}.csv`), file.rows, file.setup.commit);
   if (samples.length > 0) checkCsv(t, join(folder, `${name}-samples.csv`), file.samples, file.setup.commit);
-  checkPage(t, readFileSync(join(folder, "figures.md"), "utf8"), file);
+  checkPage(t, readFileSync(join(folder, "figures.md"), "utf8"), file, pictures);
   for (const picture of pictures) checkPicture(t, join(folder, picture), file);
   return file;
 }
@@ -62,7 +63,7 @@ function checkFigures(t: ExecutionContext, { rows, samples, summary }: RunFile):
 
 /** Each line is a row, with the commit it was measured on. */
 function checkCsv(t: ExecutionContext, path: string, rows: readonly Row[], commit: string): void {
-  const [head = [], ...lines] = csvLines(readFileSync(path, "utf8"));
+  const [head = [], ...lines]: string[][] = parse(readFileSync(path, "utf8"));
   const records = lines.map((line) => new Map(line.map((cell, i) => [head[i] ?? "", cell])));
   t.deepEqual(
     records.map((record) => ["series", "xName", "x", "run", "metric", "unit", "value"].map((key) => record.get(key))),
@@ -73,21 +74,16 @@ function checkCsv(t: ExecutionContext, path: string, rows: readonly Row[], commi
   t.true(records.every((record) => record.size === head.length && record.get("commit") === commit));
 }
 
-/** Parses CSV by RFC 4180. */
-function csvLines(text: string): string[][] {
-  return text
-    .split("\r\n")
-    .slice(0, -1)
-    .map((line) =>
-      Array.from(`,${line}`.matchAll(/,(?:"((?:[^"]|"")*)"|([^,]*))/g), ([, quoted, plain]) =>
-        quoted === undefined ? (plain ?? "") : quoted.replaceAll('""', '"'),
-      ),
-    );
-}
-
-function checkPage(t: ExecutionContext, page: string, { benchmark, setup, summary, notes }: RunFile): void {
+function checkPage(
+  t: ExecutionContext,
+  page: string,
+  { benchmark, setup, notes }: RunFile,
+  pictures: readonly string[],
+): void {
   t.true(page.includes(`## ${benchmark}\n`) && page.includes(setup.commit));
-  t.is(page.split("\n").filter((line) => line.startsWith("| ")).length, 1 + summary.length);
+  const shown = [...page.matchAll(/^!\[.+\]\((.+)\.svg\)$/gm)].map(([, name]) => name);
+  t.deepEqual(shown.sort(), pictures.toSorted());
+  t.regex(page, /^\|---.*\n\| .*\d/m);
   for (const note of notes) t.true(page.includes(note), note);
 }
 

@@ -96,7 +96,7 @@ const wrong: readonly (readonly [args: readonly string[], code: number, advice: 
   [["flood", "--fault", "forge", "--workload", "balances"], 1, /a workload that has commands/],
   [["flood", "--fault", "censor", "--application", "store.mjs"], 1, /leave it out of --fault/],
   [["micro", "--sizes", "9000"], 2, /8192/],
-  [["scaling", "--cheque"], 2, /did you mean --check/],
+  [["flood", "--quik"], 2, /did you mean --quick/],
   [["hopper", "--accounts", "1"], 2, /accounts: must be a whole number from 2 /],
   [["compare", "/nowhere/a.json", "/nowhere/b.json"], 2, /\/nowhere\/a\.json/],
   [["check", "--bounds", "/nowhere/bounds.json"], 2, /\/nowhere\/bounds\.json/],

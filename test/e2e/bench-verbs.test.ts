@@ -2,14 +2,13 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import test from "ava";
 import type { Verdict } from "../../bench/check/judge.ts";
 import { ratioGroups } from "../../bench/check/ratios/groups.ts";
 import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
 import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
-import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
+import { serialThreads } from "../../bench/harness/thread-times.ts";
 import { median } from "../processor-time.ts";
 import { isLongForm } from "../search-size.ts";
 import { isNear, leftNothing, measured, valuesOf } from "./bench-measured.ts";
@@ -46,38 +45,6 @@ test.serial("first, and a comparison of its runs", async (t) => {
   const other = await runBenchHere(folders, ["compare", folders.out, foreign]);
   t.is(other.code, 2);
   t.regex(other.stderr, /is of first, .*micro\.json of micro/);
-});
-
-test.serial("against another checkout, here the same one", async (t) => {
-  const folders = benchFolders(t);
-  const root = fileURLToPath(new URL("../..", import.meta.url));
-  const { rows, settings } = await measured(t, `against ${root} --quick --nodes 1 --runs 1 --keys 2 --accounts 10`, {
-    folders,
-  });
-  t.like(settings, { nodes: 1, runs: 1, keys: 2, accounts: 10 });
-  const metrics = new Set(rows.map(({ metric }) => metric));
-  t.deepEqual(
-    [...metrics],
-    [
-      "CPU of all nodes, batch",
-      "CPU of all nodes, many",
-      "CPU of all nodes, one at a time",
-      "one command at a time, p50",
-      ...["batch", "many"].flatMap((kind) => [
-        `money: CPU of all nodes, ${kind}`,
-        ...(threadsObstacle() === undefined ? [`money: busiest single thread, ${kind}`] : []),
-      ]),
-      "transfer of std/coin, 1000 accounts",
-    ],
-  );
-  for (const metric of metrics) {
-    const [ours, theirs] = [oneOf(rows, metric, "this"), oneOf(rows, metric, "other")];
-    t.true(ours > 0 && theirs > 0);
-    isNear(t, oneOf(rows, metric, "this / other"), ours / theirs);
-  }
-  const none = await runBenchHere(folders, ["against", folders.out, "--quick"]);
-  t.is(none.code, 1);
-  t.regex(none.stderr, /is not a checkout of Juno to compare with: it has no client\/client\.ts/);
 });
 
 test.serial("throughput", async (t) => {
@@ -274,24 +241,15 @@ test.serial("micro", async (t) => {
   }
 });
 
-test.serial("scaling", async (t) => {
-  const { rows, conditions } = await measured(t, "scaling --quick --check");
+test.serial("throughput estimates a ceiling for nodes with a thread for each actor", async (t) => {
+  const flags = "--quick --nodes 1,2 --commands 200 --workload demo --set threads.layout=spread";
+  const { rows, conditions } = await measured(t, `throughput ${flags}`);
   t.deepEqual(
     conditions?.clusters.map(({ layouts }) => layouts),
     [["spread"], ["spread"]],
   );
   t.true(rowsOf(rows, "estimated ceiling").every(({ value }) => value > 0));
   for (const [nodes, bytes] of valuesOf(rows, "leader's bytes per command")) t.is(bytes > 64, nodes === 2);
-  const predicted = rowsOf(rows, "predicted throughput, one site").filter(
-    ({ series }) => series === "16 cores, 25 Gbit/s",
-  );
-  const ceilings = rowsOf(rows, "estimated ceiling").filter(({ series }) => series.includes("client batching"));
-  t.is(predicted.length, 2);
-  t.deepEqual(
-    predicted.map(({ x, value }) => [x, value]),
-    ceilings.map(({ x, value }) => [x, value]),
-  );
-  t.is(rowsOf(rows, "bytes out of the leader for a command").length, 2);
 });
 
 test.serial("hopper", async (t) => {

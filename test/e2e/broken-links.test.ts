@@ -1,11 +1,9 @@
-/** docs/internals/replication.md, Broken links: real nodes answer while one of them has links to a quorum, and all keep up. */
-import { join } from "node:path";
+/** docs/internals/consensus.md, Broken links: real nodes answer while one of them has links to a quorum, and all keep up. */
 import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { linkOf, openClusterLinks } from "../chaos/cluster-links.ts";
 import type { LinkProxy } from "../chaos/link-proxy.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { testWith, unpackReleased } from "../upgrades/released.ts";
 import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
 import { startTwoFaced } from "./two-faced-validator.ts";
 
@@ -129,17 +127,3 @@ test.serial(
     t.is(await cluster.leader(), hub);
   },
 );
-
-testWith("1e6131c9", "a hub leads a star of followers of version 0.11", async (t) => {
-  const linked = await linkedCluster(t);
-  const { cluster } = linked;
-  const released = unpackReleased("1e6131c9", join(cluster.layout.dir, "released"));
-  // Older nodes stand although they cannot win. So the hub has the first rank, and long timeouts keep it in office on a busy machine.
-  const patient = { ...oneThread, JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
-  const hub = 2;
-  cutAllBetween(linked, [0, 1, 3]);
-  for (const node of nodes) cluster.start(node, patient, node === hub ? undefined : released);
-  await using client = await cluster.client();
-  await commitEverywhere(t, cluster, client);
-  t.is(await cluster.leader(), hub);
-});

@@ -19,7 +19,7 @@ test("clients, keys and nodes change while a cluster runs", async (t) => {
 
   await run(0, "client", "add", "shop");
   await run(0, "send", "--config", join(dir, "shop/config.toml"), "CreateAccount Acct1");
-  await run(0, "keys", "rotate", "client0");
+  await run(0, "keys", "rotate", "client0", "--stolen");
   await run(0, "send", "CreateAccount Acct2");
 
   await run(0, "readonly", "on", "stolen key");
@@ -31,8 +31,8 @@ test("clients, keys and nodes change while a cluster runs", async (t) => {
   // Its types name values.
   const early = await run(1, "contract", "publish", "std/money");
   t.regex(early.stderr, /needs newer rules than rules 1/);
-  const unknown = await run(2, "rules", "7");
-  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 7/);
+  const unknown = await run(2, "rules", "8");
+  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 8/);
   await run(0, "rules", "2");
   t.is((await run(0, "rules")).stdout, "rules 2 are in force\n");
   await run(0, "contract", "publish", "std/money");

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import test from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
-import { testWith, unpackReleased } from "../upgrades/released.ts";
 import { eventually, makeCluster, mostlyIdle, type TestCluster } from "./cluster-processes.ts";
 import { prepare } from "./saturating-loads.ts";
 
@@ -12,9 +11,9 @@ function dataOf({ layout }: TestCluster, node: number): string {
   return join(layout.nodes[node]?.dir ?? "", "data");
 }
 
-async function restart(cluster: TestCluster, node: number, every: number, entry?: string): Promise<void> {
+async function restart(cluster: TestCluster, node: number, every: number): Promise<void> {
   if (cluster.processes[node] !== undefined) await cluster.end(node, "SIGTERM");
-  cluster.start(node, { ...mostlyIdle, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: `${every}` }, entry);
+  cluster.start(node, { ...mostlyIdle, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: `${every}` });
   await eventually(`node ${node}`, () => cluster.status(node));
 }
 
@@ -32,23 +31,6 @@ async function agreeAt(
       keptCheckpoints(dataOf(cluster, node)).find((kept) => kept === index),
     );
 }
-
-testWith("b42896e6", "a node that 0.10 has left out of step agrees with nodes of 0.10 after its upgrade", async (t) => {
-  const cluster = await makeCluster(4);
-  t.teardown(cluster.dispose);
-  const released = unpackReleased("b42896e6", join(cluster.layout.dir, "released"));
-  await Promise.all([120, 500, 500, 500].map((every, node) => restart(cluster, node, every, released)));
-  const client = await cluster.client();
-  t.teardown(() => client.close());
-  await agreeAt(cluster, client, 500, [1, 2, 3]);
-  await Promise.all([1, 2, 3].map((node) => restart(cluster, node, 120, released)));
-  await agreeAt(cluster, client, 620, [1, 2, 3]);
-  t.deepEqual(keptCheckpoints(dataOf(cluster, 0)), []);
-
-  await restart(cluster, 0, 120);
-  await cluster.end(3, "SIGTERM");
-  await agreeAt(cluster, client, 740, [0, 1, 2]);
-});
 
 test.serial(
   "a node that replays its log with another interval gets the size of a large state from its peer",

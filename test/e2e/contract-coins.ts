@@ -39,7 +39,7 @@ test.serial("a coin is published, issued, and moved by its owner alone", async (
 
 test.serial("an escrow pays back when the validators' clocks agree that it is due", async (t) => {
   const fund = (id: string, due: string): string =>
-    `fund(id(0x"${id}"), ${alice}, ${bank}, key("arbiter"), ${usd}, 20, ${due})`;
+    `fund(id(0x"${id}"), ${alice}, ${bank}, key("${"a".repeat(64)}"), ${usd}, 20, ${due})`;
   for (const one of [fund("01", "2999-01-01T00:00Z"), fund("02", "2026-01-01T00:00Z")]) {
     const funded = await inEscrow(one);
     t.is(funded.code, 0, funded.stderr);

@@ -4,6 +4,7 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { askAt } from "../gateway/configured-gateway.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import { clusterIn, httpOf, initWith, juno, saved, untilLogged, untilPage } from "./application-cluster.ts";
 import { eventually, mostlyIdle } from "./cluster-processes.ts";
@@ -41,7 +42,8 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
   await Promise.all(all.map((node) => start(node, `${node}00`)));
   await using ledger = ledgerOf(await cluster.client());
 
-  await ledger.sendAll(["keep 0", ...Array<string>(1000).fill("pass")]);
+  // Answers that the disagreement overtakes come after its end.
+  const kept = ledger.sendAll(["keep 0", ...Array<string>(1000).fill("pass")]);
   await untilAll("states");
   await untilLogged(cluster, 0, /validators disagree: by index 1000, their states differ/);
   await untilPage(`${httpOf(cluster, 0)}/readyz?verbose`, /\[-\] agreement.*not ready/s);
@@ -52,10 +54,16 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
   await Promise.all([start(1, "000"), start(2, "010"), start(3, "010")]);
   await untilAll(undefined);
   await juno(t, 0, dir, "readonly", "off", "--timeout", "120");
+  await kept;
 
-  const { index } = await ledger.send("say 1");
+  const said = ledger.send("say 1");
   await untilAll("results");
-  t.true(((await eventually("a status", () => cluster.status(0))).disagreement?.index ?? 0) >= index);
+  const { index = 0 } = (await eventually("a status", () => cluster.status(0))).disagreement ?? {};
+  const { commitIndex } = await cluster.agreement();
+  const [withheld, asked] = [ledger.send("say 1"), ledger.query("application", "kept")];
+  await eventually("the commit", async () => (await cluster.agreement()).commitIndex > commitIndex || undefined);
+  await juno(t, 0, dir, "client", "add", "shop", "--force", "--timeout", "120");
+  t.is(await Promise.race([withheld, asked, "no answer"]), "no answer");
   // Node 3 ends before node 2 is corrected, since three reports would differ from its own.
   await cluster.end(3, "SIGTERM");
   // Node 2 must report first. Otherwise its old report and node 3's next mistake could count as two that differ.
@@ -63,6 +71,8 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
   await untilLogged(cluster, 0, /their results differ.*validators agree again/s);
   await start(3, "001");
   await untilAll(undefined);
+  t.true(index >= (await said).index);
+  t.like([await withheld, await asked], [{ text: "0" }, { text: "0" }]);
 
   // To the other three, this node is a liar.
   const odd = cluster.processes[3];
@@ -95,7 +105,11 @@ test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd m
 test.serial("a corrected gateway drops the results that it has stored for the other side", async (t) => {
   const cluster = clusterIn(t, await initWith(2, source));
   const config = must(readGatewayConfig(cluster.layout.gateway, {}, {}));
-  const untilGatewayShows = async (index: number, MACHINE: string): Promise<void> => {
+  const untilGatewayShows = async (
+    index: number,
+    MACHINE: string,
+    andThen?: (url: string) => Promise<unknown>,
+  ): Promise<void> => {
     process.env.MACHINE = MACHINE;
     const { url, stop } = must(await startGateway(config, { env: {}, onNote: () => undefined }));
     await eventually(`the result ${MACHINE}`, async () => {
@@ -103,13 +117,22 @@ test.serial("a corrected gateway drops the results that it has stored for the ot
         .entries(index, 1, { text: true })
         .catch(() => []);
       return entry?.text === MACHINE || undefined;
-    }).finally(stop);
+    })
+      .then(() => andThen?.(url))
+      .finally(stop);
   };
   cluster.start(0, { ...mostlyIdle, MACHINE: "a" });
   cluster.start(1, { ...mostlyIdle, MACHINE: "b" });
   await using ledger = ledgerOf(await cluster.client());
   const { index } = await ledger.send("say 0");
-  await untilGatewayShows(index, "b");
+  await untilGatewayShows(index, "b", (url) =>
+    eventually("the refusal of a read", async () => {
+      const { status, detail } = await askAt(`${url}/v1/query`, {
+        body: { module: "application", expression: "kept" },
+      });
+      return (status === 503 && /validators disagree/.test(detail)) || undefined;
+    }),
+  );
 
   await cluster.end(1, "SIGTERM");
   cluster.start(1, { ...mostlyIdle, MACHINE: "a" });

@@ -10,6 +10,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { startShared } from "../processes/shared-process.ts";
 import { testWith, unpackReleased } from "../upgrades/released.ts";
+import { lastRelease } from "../upgrades/releases.ts";
 import { clusterOf, eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 
 type Budget = { readonly minAvailable?: number; readonly maxUnavailable?: number };
@@ -27,7 +28,7 @@ test.serial("a missing pod counts against the budget like one that is not ready"
   ]) {
     const { layout, dispose } = await makeCluster(nodes);
     t.teardown(dispose);
-    await runJunoHere(["export", "k8s", "--dir", layout.dir, "--out", join(layout.dir, "deploy")]);
+    await runJunoHere(["export", "k8s", "--no-tls", "--dir", layout.dir, "--out", join(layout.dir, "deploy")]);
     const { items } = JSON.parse(readFileSync(join(layout.dir, "deploy/juno.json"), "utf8"));
     const budget = items.find(({ kind }) => kind === "PodDisruptionBudget").spec;
     t.is(evictionsAllowed(budget, nodes, nodes), mayCrash);
@@ -49,7 +50,7 @@ test.serial("a standby leaves room for one eviction, and its promotion allows no
   await cluster.leader();
   await juno("member", "add", join(dir, "node4.card"), "--standby");
   cluster.start(4, oneThread);
-  await juno("export", "k8s", "--out", join(dir, "deploy"));
+  await juno("export", "k8s", "--no-tls", "--out", join(dir, "deploy"));
   const { items } = JSON.parse(readFileSync(join(dir, "deploy/juno.json"), "utf8"));
   const budget = items.find(({ kind }) => kind === "PodDisruptionBudget").spec;
   const pods = items.filter(({ kind }) => kind === "StatefulSet").map(({ spec }) => spec.template);
@@ -78,25 +79,22 @@ test.serial("a standby leaves room for one eviction, and its promotion allows no
   t.is(evictionsAllowed(budget, 4, 4), 0);
 });
 
-for (const [version, commit] of [
-  ["0.9", "ce58d4c8"],
-  ["0.10", "b42896e6"],
-])
-  testWith(
-    commit,
-    `the manifests differ from those of ${version} only in pod templates and the budget's limit, which Kubernetes lets change`,
-    async (t) => {
-      const { layout, dispose } = await makeCluster(4);
-      t.teardown(dispose);
-      const at = (name: string): string => join(layout.dir, name);
-      const args = ["export", "k8s", "--dir", layout.dir, "--out"];
-      execFileSync(process.execPath, [unpackReleased(commit, at("released")), ...args, at("old")], { stdio: "pipe" });
-      await runJunoHere([...args, at("new")]);
-      const fixedParts = (out: string): unknown =>
-        JSON.parse(readFileSync(at(`${out}/juno.json`), "utf8"), (key, value) => {
-          if (key === "minAvailable" || key === "maxUnavailable") return undefined;
-          return key === "template" ? value.metadata : value;
-        });
-      t.deepEqual(fixedParts("new"), fixedParts("old"));
-    },
-  );
+const { version, commit } = lastRelease;
+testWith(
+  commit,
+  `the manifests differ from those of ${version} only in pod templates and the budget's limit, which Kubernetes lets change`,
+  async (t) => {
+    const { layout, dispose } = await makeCluster(4);
+    t.teardown(dispose);
+    const at = (name: string): string => join(layout.dir, name);
+    const args = ["export", "k8s", "--dir", layout.dir, "--out"];
+    execFileSync(process.execPath, [unpackReleased(commit, at("released")), ...args, at("old")], { stdio: "pipe" });
+    await runJunoHere([...args, at("new"), "--no-tls"]);
+    const fixedParts = (out: string): unknown =>
+      JSON.parse(readFileSync(at(`${out}/juno.json`), "utf8"), (key, value) => {
+        if (key === "minAvailable" || key === "maxUnavailable") return undefined;
+        return key === "template" ? value.metadata : value;
+      });
+    t.deepEqual(fixedParts("new"), fixedParts("old"));
+  },
+);

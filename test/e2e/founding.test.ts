@@ -97,9 +97,10 @@ test.serial("wrong cards are refused, and a join can be corrected", async (t) =>
     "--out",
     plain,
   ]);
-  t.regex((await joinIn(dir, own, plain)).stderr, /links are not encrypted.*: plain/);
-  t.regex(config(), /^peers = "tcp:/m);
-  writeFileSync(other, `\ufeff${readFileSync(other, "utf8")}`, "utf16le");
+  t.regex((await joinIn(dir, own, plain)).stderr, /no link would be encrypted, since the card of plain/);
+  t.regex(config(), /^peers = "tls\+tcp:/m);
+  t.regex((await joinIn(join(root, "plain"), plain)).stderr, /Links are not encrypted/);
+  writeFileSync(other, `\ufeff${readFileSync(other, "utf8")}`);
   t.regex((await joinIn(dir, own, other, "--threshold", "1")).stderr, /east, north.*needs 1 of the admins/s);
   t.true(readGenesis(JSON.parse(readFileSync(join(dir, "genesis.json"), "utf8"))).ok);
 });
@@ -130,6 +131,21 @@ test.serial(
     const pruning = { JUNO_LOG_KEEP_ENTRIES: "10", JUNO_LOG_ARCHIVE_FOLDER: join(root, "archives") };
     for (const { id } of nodes) cluster.start(id, { ...settings, ...(id < 2 ? pruning : {}) });
     await cluster.leader();
+    const demo = await runJunoHere(["send", "CreateAccount a", "--dir", dir]);
+    t.regex(demo.stdout + demo.stderr, /the demo's commands are off for this client/);
+    const allowed = join(root, "demo.json");
+    await runJunoHere(["demo", "on", "--file", allowed, "--admins", "east-admin,south-admin", "--dir", dir]);
+    for (const name of ["east", "south"])
+      await runJunoHere([
+        "contract",
+        "sign",
+        allowed,
+        "--key",
+        join(root, name, `${name}-admin/key.pem`),
+        "--dir",
+        dir,
+      ]);
+    t.like(await runJunoHere(["contract", "submit", allowed, "--dir", dir]), { code: 0 });
     t.is((await runJunoHere(["send", "CreateAccount a", "--dir", dir])).code, 0);
     t.is((await cluster.status(0))?.rules, newestRules);
     t.regex((await runJunoHere(["member", "list", "--dir", dir])).stdout, /3 of 4/);

@@ -45,7 +45,7 @@ function measureApplier(name: string, apply: (payload: Uint8Array) => Uint8Array
         {
           ...idleIo,
           machine,
-          ...(side === 2 && { startHasher: (queue: LeafQueue) => void startHasher("bench", queue) }),
+          ...(side === 2 && { startHasher: (queue: LeafQueue) => void startHasher("bench", queue, console.warn) }),
         },
       ),
       times: [] as number[],
@@ -80,7 +80,7 @@ async function measureLone(): Promise<void> {
   }
   for (let turn = 0; turn < 22; turn++) {
     for (const { client, times } of turn % 2 === 0 ? sides : sides.toReversed()) {
-      for (const until = performance.now() + 1_000; performance.now() < until; ) {
+      for (const until = performance.now() + 1_000; performance.now() < until;) {
         const before = performance.now();
         await client.send("ObserveAccounts");
         if (turn >= 2) times.push(performance.now() - before);

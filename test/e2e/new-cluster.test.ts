@@ -35,15 +35,15 @@ async function together(t: ExecutionContext, keyFiles: string[], ...args: string
   return juno(t, 0, "contract", "submit", file);
 }
 
-test.serial("a node begins with rules 6, and refuses a damaged first entry", async (t) => {
+test.serial("a node begins with rules 7, and refuses a damaged first entry", async (t) => {
   const permit = readFileSync(at("node0/key.pem.unused"), "utf8");
   writeFileSync(at("node0/key.pem.unused"), permit.slice(0, -20));
   t.regex((await runJunoHere(["start", "--config", at("node0/config.toml")])).stderr, /key.pem.unused: is damaged/);
-  writeFileSync(at("node0/key.pem.unused"), `\ufeff${permit.replaceAll("\n", "\r\n")}`, "utf16le");
+  writeFileSync(at("node0/key.pem.unused"), `\ufeff${permit.replaceAll("\n", "\r\n")}`);
   cluster.start(0);
   await cluster.leader();
-  t.is(await juno(t, 0, "rules"), "rules 6 are in force");
-  t.is(await juno(t, 0, "rules", "2"), "rules 6 are in force already");
+  t.is(await juno(t, 0, "rules"), "rules 7 are in force");
+  t.is(await juno(t, 0, "rules", "2"), "rules 7 are in force already");
   t.notRegex(await juno(t, 0, "status", "--timeout", "0"), /WARNING/);
 });
 
@@ -92,7 +92,7 @@ test.serial("the admins name publishers, and turn the demo off and on, also from
   t.regex(await juno(t, 1, "contract", "publish", "std/coin"), /NotPublisher/);
   await juno(t, 0, "contract", "publish", "std/coin", "--client", "1");
   await juno(t, 0, "demo", "off");
-  t.regex(await juno(t, 1, "send", "CreateAccount A"), /turned the demo's commands off/);
+  t.regex(await juno(t, 1, "send", "CreateAccount A"), /the demo's commands are off/);
   renameSync(at("admin1/key.pem"), at("elsewhere.pem"));
   t.regex(await juno(t, 4, "demo", "on", "--file", at("on.json")), /needs the signature of admin1/);
   t.regex(await juno(t, 2, "demo", "off", "--file", at("on.json")), /exists already: remove it/);
@@ -112,7 +112,7 @@ test.serial("programs call a published module by its path, with JSON values, als
   };
   await publish(source);
   const memo = 'José", 500) -- \r\n\u202e';
-  writeFileSync(at("args.json"), `\ufeff${JSON.stringify({ n: 1, memo })}\r\n`, "utf16le");
+  writeFileSync(at("args.json"), `\ufeff${JSON.stringify({ n: 1, memo })}\r\n`);
   const [{ rows }] = JSON.parse(
     await juno(t, 0, "contract", "call", "memos", "note", "--args", at("args.json"), "-o", "json"),
   );
@@ -123,10 +123,12 @@ test.serial("programs call a published module by its path, with JSON values, als
   t.like(await ledger.query("memos", "get notes[3]", { atLeast: results[1]?.index ?? 0 }), { value: memo });
   await t.throwsAsync(ledger.call("memos", "note", { args: { n: -1, memo } }), { message: /^args.n: expected/ });
   await t.throwsAsync(ledger.call("none", "note()"), { message: /no such module is published/ });
+  writeFileSync(at("dead.hop"), 'module dead\ncommand who () = key("client1")\n');
   t.regex(
-    await publish(`${source}command who () = key("client1")\n`),
+    await juno(t, 2, "contract", "publish", at("dead.hop")),
     /nobody can sign for key\("client1"\).*client1 is key/,
   );
+  await publish(`${source}command who () = key("consortium")\n`);
   await cluster.agreement();
   t.regex(String((await ledger.call("memos", "who()")).value), /^key:/);
 });

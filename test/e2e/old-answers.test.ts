@@ -1,4 +1,4 @@
-/** A gateway that may lack entries says so, and the verbs and the SDK pass that on. */
+/** A gateway that may lack entries refuses plain reads. With `stale`, it says so, and the verbs and the SDK pass that on. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -27,90 +27,94 @@ const question = { module: "notes", expression: "(get notes[1] else None).text" 
 const old = /may be out of date$/;
 
 for (const fault of ["close", "drop"] as const)
-  test.serial(`a gateway whose connections ${fault} still answers, and says that it is cut off`, async (t) => {
-    const { dir, owner, publish, proxy, startGateway } = await startShop(t, 4);
-    await publish("notes", notes);
-    const { index } = await owner.call("notes", 'note("old")');
-    const { url, ask } = await startGateway();
-    const juno = (...words: string[]) => runJunoHere([...words, "--gateway", url]);
-    const books = (...words: string[]) => juno("books", ...words, "--dir", dir);
-    t.like(await books("open", "trade", "--currency", "USD"), { code: 0 });
-    const warningOf = async () =>
-      (await ask("/v1/query", { ...question, atLeast: index })).headers.get("Juno-Warnings");
-    t.is(await warningOf(), null);
+  test.serial(
+    `a gateway whose connections ${fault} refuses reads of the state, unless they accept old answers`,
+    async (t) => {
+      const { dir, owner, publish, proxy, startGateway } = await startShop(t, 4);
+      await publish("notes", notes);
+      const { index } = await owner.call("notes", 'note("old")');
+      const { url, ask } = await startGateway();
+      const juno = (...words: string[]) => runJunoHere([...words, "--gateway", url]);
+      const books = (...words: string[]) => juno("books", ...words, "--dir", dir);
+      t.like(await books("open", "trade", "--currency", "USD"), { code: 0 });
+      const warningOf = async () =>
+        (await ask("/v1/query?stale=1", { ...question, atLeast: index })).headers.get("Juno-Warnings");
+      t.is(await warningOf(), null);
 
-    proxy.cut(fault);
-    await owner.call("notes", 'note("new")');
-    await eventually("the warning", async () => /reaches 0 of 4/.exec(await warningOf()) ?? undefined, 120_000);
-    const answer = await ask("/v1/query?colour=red", question);
-    t.like(answer, { status: 200, value: "old" });
-    t.is(answer.headers.get("Juno-Behind"), null);
-    t.regex((await ask("/v1/members")).headers.get("Juno-Warnings"), /reaches 0 of 4/);
-    t.regex(
-      answer.headers.get("Juno-Warnings"),
-      /^\["the gateway reaches 0 of 4 validators, so .*","the parameter colour/,
-    );
-    for (const verb of [
-      ["contract", "rows", "notes.notes"],
-      ["mirror", join(dir, "mirror.sqlite"), "--once"],
-      ["books", "list"],
-    ]) {
-      const { code, stderr } = await juno(...verb);
-      t.is(code, 0);
-      t.is(stderr.match(/^warning: the gateway reaches 0 of 4 validators/gm)?.length, 1, stderr);
-    }
-    t.regex((await openLedger(url).query(question.module, question.expression)).warnings?.join() ?? "", old);
-    // Its command would be computed from the old book.
-    const refused = await books("account", "trade", "Cash", "--owner", "client0", "--timeout", "1");
-    t.is(refused.code, 4);
-    t.regex(refused.stderr, /nothing was sent: the gateway reaches 0 of 4/);
+      proxy.cut(fault);
+      await owner.call("notes", 'note("new")');
+      await eventually("the warning", async () => /reaches 0 of 4/.exec(await warningOf()) ?? undefined, 120_000);
+      const refusal = { status: 503, code: "behind" };
+      const reads = ["accounts", "modules", "members", "tables/notes.notes", "books", "books/trade/balances"];
+      const verbs = [
+        ["contract", "rows", "notes.notes"],
+        ["mirror", join(dir, "mirror.sqlite"), "--once"],
+        ["books", "balances", "trade", "--timeout", "1"],
+        ["entries"],
+      ];
+      await Promise.all([
+        ask("/v1/query", question).then((answer) => t.like(answer, refusal)),
+        t.throwsAsync(Array.fromAsync(openLedger(url).rows("notes.notes")), { code: "behind", message: /0 of 4/ }),
+        ...reads.map(async (path) => {
+          t.like(await ask(`/v1/${path}`), refusal, path);
+          t.regex((await ask(`/v1/${path}?stale=1`)).headers.get("Juno-Warnings"), /reaches 0 of 4/, path);
+        }),
+        ...verbs.map(async (verb) => {
+          const { code, stdout, stderr } = await juno(...verb);
+          t.deepEqual([code, stdout], [4, ""], stderr);
+          t.regex(stderr, /reaches 0 of 4 validators.* --stale/);
+        }),
+      ]);
+      for (const path of [`entries?from=${index}`, `entries/${index}/proof`])
+        t.like(await ask(`/v1/${path}`), { status: 200 }, path);
+      const answer = await ask("/v1/query?stale=1", question);
+      t.like(answer, { status: 200, value: "old" });
+      t.is(answer.headers.get("Juno-Behind"), null);
+      for (const verb of verbs.slice(0, -1)) {
+        const { code, stderr } = await juno(...verb, "--stale");
+        t.is(code, 0);
+        t.is(stderr.match(/^warning: the gateway reaches 0 of 4 validators/gm)?.length, 1, stderr);
+      }
+      const stale = openLedger(url, { staleReads: true });
+      t.regex((await stale.query(question.module, question.expression)).warnings?.join() ?? "", old);
+      // Its command would be computed from the old book.
+      const refused = await books("account", "trade", "Cash", "--owner", "client0", "--timeout", "1", "--stale");
+      t.is(refused.code, 4);
+      t.regex(refused.stderr, /nothing was sent: the gateway reaches 0 of 4/);
 
-    proxy.cut(undefined);
-    const current = await eventually("an answer without a warning", async () => {
-      const next = await ask("/v1/query", question);
-      return next.headers.has("Juno-Warnings") ? undefined : next;
-    });
-    t.is(current.value, "new");
-    t.like(await juno("contract", "rows", "notes.notes"), { code: 0, stderr: "" });
+      proxy.cut(undefined);
+      t.is(await eventually("an answer", async () => (await ask("/v1/query", question)).value), "new");
+      t.like(await juno("contract", "rows", "notes.notes"), { code: 0, stderr: "" });
+    },
+  );
+
+test.serial("a query that has waited for a suspended gateway is not answered from the old state", async (t) => {
+  const { owner, publish, proxy, gatewayConfig } = await startShop(t);
+  await publish("notes", notes);
+  const { index } = await owner.call("notes", 'note("old")');
+  const gateway = spawn(process.execPath, [junoEntry, "gateway", "--config", gatewayConfig]);
+  const exited = once(gateway, "exit");
+  t.teardown(async () => {
+    gateway.kill("SIGKILL");
+    await exited;
   });
-
-test.serial(
-  "a query that has waited for a suspended gateway is not answered from the old state in silence",
-  async (t) => {
-    const { owner, publish, proxy, gatewayConfig } = await startShop(t);
-    await publish("notes", notes);
-    const { index } = await owner.call("notes", 'note("old")');
-    const gateway = spawn(process.execPath, [junoEntry, "gateway", "--config", gatewayConfig]);
-    const exited = once(gateway, "exit");
-    t.teardown(async () => {
-      gateway.kill("SIGKILL");
-      await exited;
-    });
-    let output = "";
-    for (const stream of [gateway.stdout, gateway.stderr]) stream.on("data", (data) => (output += data));
-    const url = await eventually("the gateway", async () => /http:\/\/127\.0\.0\.1:\d+/.exec(output)?.[0]);
-    const ask = () => askAt(`${url}/v1/query`, { body: { ...question, atLeast: index } });
-    await eventually("the old state", async () => (await ask()).value);
-    proxy.hold(isLogRequest);
-    await eventually("a request", async () => proxy.held()[0]);
-    gateway.kill("SIGSTOP");
-    await owner.call("notes", 'note("new")');
-    const waiting = ask();
-    await sleep(behindMs + 500);
-    gateway.kill("SIGCONT");
-    for (const answer of [await waiting, await sleep(500).then(ask)]) {
-      t.is(answer.value, "old");
-      t.regex(JSON.parse(answer.headers.get("Juno-Warnings"))[0], old);
-    }
-    proxy.release();
-    t.like(
-      await eventually("the new state", () =>
-        ask().then((one) => (one.headers.has("Juno-Warnings") ? undefined : one)),
-      ),
-      { value: "new" },
-    );
-  },
-);
+  let output = "";
+  for (const stream of [gateway.stdout, gateway.stderr]) stream.on("data", (data) => (output += data));
+  const url = await eventually("the gateway", async () => /http:\/\/127\.0\.0\.1:\d+/.exec(output)?.[0]);
+  const ask = () => askAt(`${url}/v1/query`, { body: { ...question, atLeast: index } });
+  await eventually("the old state", async () => (await ask()).value);
+  proxy.hold(isLogRequest);
+  await eventually("a request", async () => proxy.held()[0]);
+  gateway.kill("SIGSTOP");
+  await owner.call("notes", 'note("new")');
+  const waiting = ask();
+  await sleep(behindMs + 500);
+  gateway.kill("SIGCONT");
+  for (const answer of await Promise.all([waiting, sleep(500).then(ask)]))
+    t.like(answer, { status: 503, code: "behind" });
+  proxy.release();
+  t.is(await eventually("the new state", async () => (await ask()).value), "new");
+});
 
 test.serial("the SDK passes a lag on, and send waits for a gateway that is behind", async (t) => {
   const { owner, publish, proxy, startGateway, holdLog } = await startShop(t);
@@ -122,26 +126,30 @@ test.serial("the SDK passes a lag on, and send waits for a gateway that is behin
   await holdLog();
   await publish("notes", withFlag);
   await publish("second", "command hello (n : Nat) = n\n");
-  await eventually("the lag", async () => (await ask("/v1/accounts")).headers.get("Juno-Behind") ?? undefined);
+  await eventually("the lag", async () => (await ask("/v1/accounts?stale=1")).headers.get("Juno-Behind") ?? undefined);
 
   const lag = /^the gateway is \d+ entries behind the cluster, so this answer may be out of date$/;
+  const stale = openLedger(url, { staleReads: true });
   const answers = [
-    await openLedger(url).query(question.module, question.expression),
-    (await Array.fromAsync(openLedger(url).rows("notes.notes")))[0],
-    (await openLedger(url).accounts())[0],
+    await stale.query(question.module, question.expression),
+    (await Array.fromAsync(stale.rows("notes.notes")))[0],
+    (await stale.accounts())[0],
     (await openLedger(url).entries(index, 1))[0],
-    await openLedger(url).books.list(),
+    await stale.books.list(),
   ];
   for (const answer of answers) t.regex(answer?.warnings?.join("\n") ?? "", lag);
   t.false("warnings" in (await openLedger(url).proof(1)));
 
   const newField = [
-    ["/v1/query", { module: "notes", expression: "(get notes[1] else None).isRead" }],
-    [`/v1/tables/notes.notes?where=${encodeURIComponent('{"isRead":false}')}`],
+    ["/v1/query?stale=1", { module: "notes", expression: "(get notes[1] else None).isRead" }],
+    [`/v1/tables/notes.notes?stale=1&where=${encodeURIComponent('{"isRead":false}')}`],
   ] as const;
   const askAll = () => Promise.all(newField.map(([path, body]) => ask(path, body)));
   for (const answer of await askAll()) t.like(answer, { status: 503, code: "behind" });
-  t.like(await ask("/v1/query", { module: "notes", expression: "get notes[2] else None" }), { status: 200, ok: false });
+  t.like(await ask("/v1/query?stale=1", { module: "notes", expression: "get notes[2] else None" }), {
+    status: 200,
+    ok: false,
+  });
 
   const call = { module: "second", command: "hello", args: { n: 1 } };
   const ending = new AbortController();
@@ -165,7 +173,7 @@ test.serial("the SDK passes a lag on, and send waits for a gateway that is behin
   t.like(await ask("/v1/query", { module: "notes", expression: "missing" }), { status: 200, ok: false });
 });
 
-test.serial("a misspelt filter of the log, or an address without a scheme, is reported", async (t) => {
+test.serial("a misspelt filter of the log, or an address without a scheme, is refused", async (t) => {
   const { publish, startGateway } = await startShop(t);
   await publish("notes", notes);
   const { url, ask } = await startGateway();
@@ -175,24 +183,13 @@ test.serial("a misspelt filter of the log, or an address without a scheme, is re
   });
   for (const filter of ["event=Noted", "event=notes.Noted", "module=notes"])
     t.like(await ask(`/v1/entries?${filter}`), { status: 200, warnings: undefined });
-  t.regex(
-    (await ask("/v1/entries?event=notes.noted")).warnings[0],
-    /no event "notes.noted" .* there are: notes.Noted$/,
-  );
+  t.regex((await ask("/v1/entries?event=notes.noted")).detail, /no event "notes.noted" .* there are: notes.Noted$/);
   t.regex(
     (await runJunoHere(["entries", "--module", "note", "--gateway", url])).stderr,
     /no module "note" .* notes, shop/,
   );
 
-  const { warn } = console;
-  const lines: string[] = [];
-  console.warn = (...parts) => void lines.push(parts.join(" "));
-  t.teardown(() => void Object.assign(console, { warn }));
-  const ending = new AbortController();
-  const following = openLedger(url).events({ event: "noted", signal: ending.signal }).next();
-  t.regex(await eventually("the feed's warning", async () => lines[0]), /no event "noted"/);
-  ending.abort();
-  await following;
-  t.deepEqual(await openLedger(url).entries(1, 10, { module: "note" }), []);
-  t.regex(lines[1] ?? "", /no module "note"/);
+  const refusal = { code: "not-found", message: /^no (event|module) "note/ };
+  await t.throwsAsync(openLedger(url).events({ event: "noted" }).next(), refusal);
+  await t.throwsAsync(openLedger(url).entries(1, 10, { module: "note" }), refusal);
 });

@@ -1,21 +1,11 @@
 /** Seeded mixes of upgrades, new keys and calls, compared with a model. The callers stay connected, but they lag, pause or hear nothing. */
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import test, { type ExecutionContext } from "ava";
-import { connect } from "../../client/index.ts";
-import { openLedger } from "../../sdk/index.ts";
-import { temporaryFolder } from "../cli/juno-process.ts";
-import { accepted } from "../cluster/reason-of.ts";
-import { startConfigured } from "../gateway/configured-gateway.ts";
 import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../gateway/replace-key.ts";
 import { priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
 import fc from "../properties.ts";
 import { cases, searchSeed } from "../search-size.ts";
-import { testWith, unpackReleased } from "../upgrades/released.ts";
-import { eventually, junoEntry } from "./cluster-processes.ts";
-
-const releases = { "0.11": "1e6131c9", "0.12": "7e60e4af" };
+import { eventually } from "./cluster-processes.ts";
 
 type Versions = { readonly shop: number; readonly imported: number };
 
@@ -48,7 +38,7 @@ const byAll = [0, 1, 2].map((caller) => ({ caller, form: 0 }));
 const steps = [
   { upgrade: undefined, isRacing: false, isGatewayHeld: false, calls: byAll },
   { upgrade: "shop", isRacing: false, isGatewayHeld: true, calls: byAll },
-  ...fc.sample(step, { seed: searchSeed, numRuns: cases(14) }),
+  ...(await fc.sample(step, { seed: searchSeed, numRuns: cases(14) })),
 ];
 
 const namedForms = [
@@ -70,24 +60,16 @@ const namedByAll = namingCallers.flatMap((caller) => namedForms.map((_, form) =>
 const keySteps = [
   { absence: "pause", calls: namedByAll },
   { absence: "silence", calls: namedByAll },
-  ...fc.sample(keyStep, { seed: searchSeed, numRuns: cases(3) }),
+  ...(await fc.sample(keyStep, { seed: searchSeed, numRuns: cases(3) })),
 ];
 /** How long the links stay silent after a step's calls have begun. */
 const silenceMs = 500;
-/** Nodes of 0.12 do not answer the question for the members. They send a change within half a second, or later on a busy machine. */
-const oldNodesMs = 2000;
-
-type Programs = {
-  readonly connect: typeof connect;
-  readonly startGateway: typeof startConfigured;
-  readonly openLedger: typeof openLedger;
-};
 
 /** Returns the calls that paid with the values of a version that had been replaced when they began. */
-async function runMix(t: ExecutionContext, programs: Programs, nodes: number, nodeEntry: string): Promise<string[]> {
-  const { open, owner, publish, proxy, holdLog, startGateway } = await startShop(t, nodes, nodeEntry);
-  const ledgers = [await open(2, programs), await open(3, programs)];
-  const gateway = await startGateway(programs.startGateway);
+async function runMix(t: ExecutionContext): Promise<string[]> {
+  const { open, owner, publish, proxy, holdLog, startGateway } = await startShop(t, 4);
+  const ledgers = [await open(2), await open(3)];
+  const gateway = await startGateway();
   const model = new Map<string, number>();
   const outdated: string[] = [];
   let versions: Versions = { shop: 1, imported: 1 };
@@ -139,21 +121,15 @@ async function runMix(t: ExecutionContext, programs: Programs, nodes: number, no
 }
 
 /** Returns the calls in which a name stood for a key that had been replaced a second before. */
-async function runKeyMix(
-  t: ExecutionContext,
-  programs: Programs,
-  nodes: number,
-  nodeEntry: string,
-  extraMs = 0,
-): Promise<string[]> {
-  const { dir, open, publish, proxy, proxyFor, signerOf, startGateway } = await startShop(t, nodes, nodeEntry);
+async function runKeyMix(t: ExecutionContext): Promise<string[]> {
+  const { dir, open, publish, proxy, proxyFor, signingAt, startGateway } = await startShop(t, 4);
   await publish("echo", "command echo (who : Principal) = who\n");
   const proxies = [proxy, await proxyFor(3)];
-  const libraries = { library: await open(2, programs), "library behind a proxy": await open(3, programs) };
-  const gateway = await startGateway(programs.startGateway);
-  const signing = programs.openLedger(gateway.url, { signer: await signerOf(0) });
+  const libraries = { library: await open(2), "library behind a proxy": await open(3) };
+  const gateway = await startGateway();
+  const signing = await signingAt(gateway.url, 0);
 
-  /** Undefined if the gateway refuses a call without effect, or warns that its answer to a query may be old. */
+  /** Undefined if the gateway refuses a call without effect, or a query. */
   const send = async ({ caller, form }: (typeof namedByAll)[number]): Promise<unknown> => {
     const { call, query } = namedForms[form] ?? {};
     if (caller === "library" || caller === "library behind a proxy") {
@@ -164,7 +140,7 @@ async function runKeyMix(
     if (caller === "SDK" && call?.args !== undefined) return (await signing.send(call)).value;
     const answer = await (call ? gateway.ask("/v1/commands?wait=60", { call }) : gateway.ask("/v1/query", query));
     if (answer.status === 503 && answer.effect === "never") return undefined;
-    if (query !== undefined && /out of date/.test(answer.headers.get("Juno-Warnings") ?? "")) return undefined;
+    if (query !== undefined && answer.code === "behind") return undefined;
     t.like(answer, { status: 200, ok: true });
     return answer.value;
   };
@@ -179,8 +155,7 @@ async function runKeyMix(
   for (const { absence, calls } of keySteps) {
     const speakers = absence === "silence" ? proxies.map(({ silence }) => silence()) : [];
     const key = absence === "pause" ? replaceKeyWhilePaused(dir) : await replaceKey(dir);
-    const waitMs = (absence === "pause" ? 0 : promisedMs) + extraMs;
-    if (waitMs > 0) await sleep(waitMs);
+    if (absence !== "pause") await sleep(promisedMs);
     const sending = Promise.all(calls.map(send));
     if (absence === "silence") await Promise.race([sending, sleep(silenceMs)]);
     for (const speak of speakers) speak();
@@ -191,68 +166,10 @@ async function runKeyMix(
   return [...outdated];
 }
 
-const today: Programs = { connect, startGateway: startConfigured, openLedger };
-
-function unpack(t: ExecutionContext, commit: string): string {
-  const folder = temporaryFolder();
-  t.teardown(folder.remove);
-  return unpackReleased(commit, join(folder.path, "released"));
-}
-
-async function programsOf(t: ExecutionContext, commit: string): Promise<Programs> {
-  const entry = pathToFileURL(unpack(t, commit));
-  const load = (file: string) => import(new URL(`../${file}.ts`, entry).href);
-  const [library, sdk, gateway, config] = await Promise.all(
-    ["client/index", "sdk/index", "gateway/start-gateway", "config/gateway-config"].map(load),
-  );
-  const startGateway = async (file: string) =>
-    accepted<never>(
-      await gateway.startGateway(accepted(config.readGatewayConfig(file, {}, {})), {
-        env: {},
-        onNote: () => undefined,
-      }),
-    );
-  return { connect: library.connect, startGateway, openLedger: sdk.openLedger };
-}
-
 test.serial("no call pays with the values of a replaced version", async (t) => {
-  t.deepEqual(await runMix(t, today, 4, junoEntry), []);
+  t.deepEqual(await runMix(t), []);
 });
-
-testWith(releases["0.11"], "the same holds with nodes of 0.11", async (t) => {
-  t.deepEqual(await runMix(t, today, 1, unpack(t, releases["0.11"])), []);
-});
-
-testWith(
-  releases["0.11"],
-  "the library and the gateway of 0.11 work with new nodes, and the mix finds their fault",
-  async (t) => {
-    const outdated = await runMix(t, await programsOf(t, releases["0.11"]), 1, junoEntry);
-    t.deepEqual(outdated.slice(0, 3), [
-      "library: supplier 1, 999",
-      "library: supplier 1, 999",
-      "gateway: supplier 1, 999",
-    ]);
-    t.log(`${outdated.length} calls had old values`);
-  },
-);
 
 test.serial("no name stands for a replaced key", async (t) => {
-  t.deepEqual(await runKeyMix(t, today, 4, junoEntry), []);
+  t.deepEqual(await runKeyMix(t), []);
 });
-
-testWith(releases["0.12"], "the same holds with nodes of 0.12, once they have sent the change", async (t) => {
-  t.deepEqual(await runKeyMix(t, today, 1, unpack(t, releases["0.12"]), oldNodesMs), []);
-});
-
-testWith(
-  releases["0.12"],
-  "the library, the SDK and the gateway of 0.12 work with new nodes, and the mix finds their fault",
-  async (t) => {
-    const outdated = await runKeyMix(t, await programsOf(t, releases["0.12"]), 1, junoEntry);
-    t.log(outdated.join("; "));
-    // A busy machine may delay the gateway's calls until it has read the change.
-    for (const fault of ["library after a pause", "library behind a proxy after a silence"])
-      t.true(outdated.includes(fault), fault);
-  },
-);

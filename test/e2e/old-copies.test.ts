@@ -61,7 +61,7 @@ test.serial("an earlier text comes back into force only with a change of its cod
   const { open, publish } = await startShop(t);
   const ledger = await open(2);
   await publish("shop", shop(2));
-  t.regex((await publish("shop", `${shop(1)}-- back to version 1\n`)).text, /^Published already.*stays in force/);
+  await t.throwsAsync(publish("shop", `${shop(1)}-- back to version 1\n`), { message: /replaced.*stays in force/ });
   t.like(await ledger.call("shop", byFunctions), { value: paymentOf(2) });
   await publish("shop", `${shop(1)}fn revision () -> Nat = 3\n`);
   t.like(await ledger.call("shop", byFunctions), { value: paymentOf(1) });
@@ -159,11 +159,11 @@ test.serial("a gateway that does not know that it lags refuses only calls that t
 });
 
 test.serial("a name stands for the key that replaced the one in the caller's files", async (t) => {
-  const { dir, open, publish, startGateway, proxy, signerOf } = await startShop(t);
+  const { dir, open, publish, startGateway, proxy, signingAt } = await startShop(t);
   await publish("echo", "command echo (who : Principal) = who\n");
   const juno = (...words: string[]) => runJunoHere([...words, "--dir", dir]);
   const rotate = async () => {
-    t.like(await juno("keys", "rotate", "client3"), { code: 0 });
+    t.like(await juno("keys", "rotate", "client3", "--stolen"), { code: 0 });
     return (await juno("contract", "who", "--client", "3")).stdout.slice(5, 69);
   };
   const call = { module: "echo", command: "echo", args: { who: "@client3" } };
@@ -177,7 +177,7 @@ test.serial("a name stands for the key that replaced the one in the caller's fil
   t.is((await (await open(2)).send(call)).value, `key:${key}`);
 
   const { url, ask } = await startGateway();
-  const signing = openLedger(url, { signer: await signerOf(2) });
+  const signing = await signingAt(url, 2);
   t.like(await signing.send(call), { value: `key:${key}` });
   proxy.cut("close");
   key = await rotate();

@@ -10,7 +10,7 @@ import { type RunningGateway, startGateway } from "../../gateway/start-gateway.t
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, mostlyIdle } from "./cluster-processes.ts";
+import { clusterOf, eventually, makeCluster, mostlyIdle } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 import { moveArchives } from "./move-archives.ts";
 
@@ -157,4 +157,30 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   const entry = await eventually("a new entry", async () => (await ledger.entries(index))[0]);
   t.is(entry.index, index);
   return undefined;
+});
+
+test("a follower that returns by a snapshot votes again in the same term", async (t) => {
+  const cluster = await makeCluster(4);
+  t.teardown(cluster.dispose);
+  const settings = { ...keeping(50), JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
+  for (const node of [0, 1, 2, 3]) cluster.start(node, settings);
+  await using client = await cluster.client();
+  await client.send("CreateAccount a");
+  const leader = await cluster.leader();
+  const [away, other] = [0, 1, 2, 3].filter((node) => node !== leader);
+  const { term } = await cluster.agreement();
+  await cluster.end(away, "SIGTERM");
+  await eventually("the others to prune", async () => {
+    await Promise.all(client.sendBatch(Array(100).fill("AdjustAccount a 1%1")));
+    const statuses = await Promise.all(
+      [0, 1, 2, 3].filter((node) => node !== away).map((node) => cluster.status(node)),
+    );
+    return statuses.every((status) => status?.logFrom > 100) || undefined;
+  });
+  cluster.start(away, settings);
+  await cluster.agreement();
+  t.true((await cluster.status(away)).logFrom > 100, "it has installed a snapshot");
+  await cluster.end(other, "SIGTERM");
+  await client.send("ObserveAccount a");
+  t.like(await cluster.status(away), { term, leader, isAbstaining: undefined });
 });

@@ -69,7 +69,7 @@ test.serial("three validators: one may crash, none may lie, and receipts have tw
 
   // This client has yet to learn of the changes.
   await juno(t, 0, ...query, "--receipt", at("late.json"), "--client", "1");
-  const shown = await juno(t, 0, "verify", at("late.json"), "--strict");
+  const shown = await juno(t, 0, "verify", at("late.json"));
   t.regex(shown, /signed by node\d and node\d, 2 of 3 validators\ntrust +This rests on your configuration/);
 
   await using library = await connect(at("client0/config.toml"));
@@ -93,11 +93,9 @@ test.serial("three validators: one may crash, none may lie, and receipts have tw
 test.serial("the first validator cannot sign for the time of the configuration that the reader knows", async (t) => {
   const [late, early, { index }] = ["late.json", "early.json", "configuration.json"].map(readJson);
   const underOwn = new RegExp(`by your configuration of entry ${index} with 3 validators`);
-  // One signature of the present validators is what version 0.3 wrote; it must not pass for the sole validator's.
-  for (const present of [index, index + 1, index + 1000]) {
-    const { trust } = accepted(checkReceipt(knowing(), forged(late, present)));
-    t.like(trust, { validators: 3, hasEnoughSigners: false, configuration: index });
-  }
+  // The first validator is also a present one, but one of three is no quorum.
+  for (const present of [index, index + 1, index + 1000])
+    t.regex(reasonOf(checkReceipt(knowing(), forged(late, present))), /^1 of 2 validators have answered/);
   t.like(accepted(checkReceipt(knowing(), early)).trust, { validators: 1, restsOn: "genesis" });
 
   const result: Receipt = readJson("result.json");

@@ -96,6 +96,14 @@ test.serial("juno verify shows a call with its result, and a balance", async (t)
   t.like(JSON.parse(await juno("verify", at("first-query.json"), "-o", "json")), [
     { query: { expression: balance }, value: "7" },
   ]);
+  const unpaid = JSON.stringify({ u, from: account(bank), to: { owner: bank, name: "shop" }, n: "8" });
+  await t.throwsAsync(juno("contract", "call", "std/money", "transfer", "--args", unpaid, "--receipt", at("no.json")));
+  await t.throwsAsync(juno("verify", at("no.json")), { message: /^exit code 1: Valid: .*REFUSED/s });
+  const { proof, changes } = readJson("no.json");
+  writeFileSync(at("proof.json"), JSON.stringify({ version: 2, proof, changes }));
+  await t.throwsAsync(juno("verify", at("proof.json")), {
+    message: /^exit code 5: .*does not show the command's result/,
+  });
   writeFileSync(at("false.json"), JSON.stringify({ ...readJson("first-query.json"), question: btoa("std/money\n7") }));
   await t.throwsAsync(juno("verify", at("false.json")), { message: /^exit code 5: .*another question/ });
 });

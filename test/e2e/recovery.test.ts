@@ -1,5 +1,5 @@
 /** A cluster that has lost its quorum goes on in a successor. */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
@@ -61,6 +61,10 @@ test("each choice of survivors keeps all answered commands, or says that there a
   t.regex(both.stdout, /every command that was answered is in it, if 2 of these 2 validators were honest/);
   t.regex(both.stderr, /Never start the old cluster's nodes again. Next: .*up --dir/);
   t.regex(alone.stdout, /COMMANDS MAY BE LOST: 1 of the 2 validators/);
+
+  const spread = join(folder, "spread");
+  await runJunoHere(["recover", cluster.layout.nodes[1]?.dir ?? "", "--dir", spread, "--hosts", "a.example"]);
+  t.regex(readFileSync(join(spread, "node0/config.toml"), "utf8"), /^peers = "tls\+tcp:/m);
 
   const layout = findCluster(join(folder, "13"));
   if (!layout.ok) return t.fail(layout.reason);

@@ -67,7 +67,9 @@ test.serial("each command of a batch gets a time and a receipt, and then the clu
     await new Promise((resolve) => setTimeout(resolve, 1_200));
     return (await cluster.agreement()).commitIndex === commitIndex ? commitIndex : undefined;
   };
-  t.like(await check(await eventually("a quiet log", isQuiet)), { isResultProved: false, ok: false });
+  await t.throwsAsync(check(await eventually("a quiet log", isQuiet)), {
+    message: /does not show the command's result/,
+  });
 });
 
 test.serial("`now` is fresh at the first call, and since and until select by time", async (t) => {

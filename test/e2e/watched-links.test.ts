@@ -44,9 +44,10 @@ test("a ring, a star, and a broken link next to a stopped node commit, and links
       async () => {
         await sendCommands(cluster, 1);
         const values = await scrape(among);
-        const isLed = [...values].some(
-          ([series, value]) => /^juno_(has_leader|commits_through_peer)/.test(series) && value === 1,
-        );
+        const gauges = (name: string) => [...values].filter(([series]) => series.startsWith(name)).map(([, on]) => on);
+        // During an election, a leaf may still report commits through its hub, which itself has no leader.
+        const isLed =
+          gauges("juno_has_leader{").includes(1) || gauges("juno_commits_through_peer{").every((on) => on === 1);
         if (isLed) await expectAlerts(t, lasting(values), names, lastingOnly);
         return isLed || undefined;
       },

@@ -48,7 +48,7 @@ const endsAt = performance.now() + budgetMs;
 let failed = 0;
 let total = 0;
 for (const [place, target] of targets.entries()) {
-  const progress = createProgress(process.stderr, `inputs for ${target.name}`, process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, `inputs for ${target.name}`);
   // Targets share the time that earlier ones did not use.
   const until = performance.now() + (endsAt - performance.now()) / (targets.length - place);
   const onProgress = (done: number) => progress.update(done, inputs);

@@ -4,8 +4,7 @@ import { median } from "../processor-time.ts";
 import type { Target, Verdict } from "./target.ts";
 
 export type Watched =
-  | { readonly ok: true; readonly verdict: Verdict; readonly ms: number }
-  | { readonly ok: false; readonly flaw: string };
+  { readonly ok: true; readonly verdict: Verdict; readonly ms: number } | { readonly ok: false; readonly flaw: string };
 
 /** In processor time of this thread, which does not depend on other processes. */
 const stallMs = 50;

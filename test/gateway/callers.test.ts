@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { connect } from "../../client/index.ts";
+import type { HttpRequest } from "../../cluster/http/server.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { closeCallers, identify, openCallers } from "../../gateway/callers/callers.ts";
 import { indexesOf } from "../../gateway/http/access-log.ts";
@@ -147,7 +148,7 @@ test.serial("a command needs its scope in every notation, and a batch is refused
   t.is((await ask("/v1/accounts/never", { token: reader })).status, 404);
 
   const relay = await name("relay", "relay");
-  const signing = openLedger(url, { token: async () => relay, signer: bank.signer(2), interface: money });
+  const signing = openLedger(url, { token: async () => relay, signer: bank.signer(2), genesis, interface: money });
   const paid = await signing.send(pay(principal(2), "a"));
   const [id, who] = [accepted(readGenesis(genesis)).cluster, [0, { bytes: "k".repeat(32) }] as never];
   const greetings = [Buffer.from(await signGreeting(id, bank.signer(2), 0)).toString("base64")];
@@ -209,7 +210,7 @@ test.serial("keys and results belong to their caller, also after a new token", a
   t.like((await ask("/api/juno/v1/poll", { token: bob, body })).results, [{ status: "ERROR" }]);
   t.like((await ask("/api/juno/v1/poll", { token: ann, body })).results, [{ logidx: first.index }]);
   const signed = (token: string, text: string) =>
-    openLedger(url, { token, signer: bank.signer(2) }).send(text, { key: "s" });
+    openLedger(url, { token, signer: bank.signer(2), genesis }).send(text, { key: "s" });
   const { index } = await signed(ann, "CreateAccount ann");
   t.true((await signed(bob, "CreateAccount bob")).index > index);
 
@@ -272,7 +273,10 @@ test.serial("a revocation holds although the first reads of the file fail", asyn
   const warnings: string[] = [];
   const callers = await openCallers(before, { file: own, read }, (text) => warnings.push(text));
   t.teardown(() => closeCallers(callers));
-  await eventually("the refusal", async () => "code" in (await identify(callers, undefined, headers)) || undefined);
+  await eventually(
+    "the refusal",
+    async () => "code" in (await identify(callers, undefined, { headers } as HttpRequest)) || undefined,
+  );
   t.is(warnings.length, 1);
 });
 
@@ -295,6 +299,19 @@ test.serial("each caller has its own rate, and a batch counts with all its comma
   t.is((await ask("/v1/genesis", { token })).status, 200);
 });
 
+test.serial("a flood beyond its caller's rate is accepted, and counts with all its commands", async (t) => {
+  const token = await name("flooder", "demo", "--rate", "1");
+  const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
+  const startedAt = performance.now();
+  const flood = await fetch(`${url}/v1/flood`, { method: "POST", headers, body: '{"count":200}' });
+  t.regex(await flood.text(), /event: report\ndata: \{"count":200,/);
+  const refused = await ask("/v1/commands", { token, body: "ObserveAccounts" });
+  t.is(refused.code, "too-fast");
+  // The request itself counts as one more.
+  const wait = Number(refused.headers.get("Retry-After"));
+  t.true(wait <= 201 && wait >= 201 - (performance.now() - startedAt) / 1000, `${wait}`);
+});
+
 test.serial("the access log says who sent which entry, and has no arguments or tokens", async (t) => {
   const token = await name("logged", "read,demo,relay");
   const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
@@ -304,7 +321,7 @@ test.serial("the access log says who sent which entry, and has no arguments or t
     token,
     body: { commands: ["CreateAccount secret2", "ObserveAccounts"] },
   });
-  await ask("/v1/accounts/secret1?secret=1", { token }, { traceparent: "secret" });
+  await ask("/v1/accounts/secret1?atLeast=1", { token }, { traceparent: "secret" });
   await ask("/secret", { token: "secret" });
   await ask("/livez");
   t.like(accesses, [
@@ -319,7 +336,7 @@ test.serial("the access log says who sent which entry, and has no arguments or t
     accesses.find((one) => one.route.endsWith("create") && one.index),
   );
   t.like(await ask(`/v1/commands/${cmdid.replace("-", "/")}`, { token }), { index: late.index });
-  const signed = await openLedger(url, { token, signer: bank.signer(2) }).send("CreateAccount secret4");
+  const signed = await openLedger(url, { token, signer: bank.signer(2), genesis }).send("CreateAccount secret4");
   t.like(accesses.at(-1), { caller: "logged", route: "/v1/signed", index: signed.index });
   t.notRegex(JSON.stringify(accesses), new RegExp(`secret|${token}`));
   t.deepEqual(indexesOf([12, 5, undefined, 6, 7, 9, 10]), { index: 5, indexes: "5-7,9-10,12" });

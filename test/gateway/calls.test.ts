@@ -1,5 +1,6 @@
 /** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which the first takes from rules 2 to the newest. */
 
+import assert from "node:assert";
 import { execFile } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,8 +8,10 @@ import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual, promisify } from "node:util";
 import test from "ava";
 import { generateApi } from "swagger-typescript-api";
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { connect } from "../../client/index.ts";
 import { problemSchema, resultSchema } from "../../gateway/http/schemas.ts";
+import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
@@ -54,7 +57,8 @@ async function start(listen: string, unsigned = true, more: { readonly tokenFile
 let running = await start("http://127.0.0.1:0");
 const { url } = running;
 const ledger = openLedger(url);
-const signing = (at = url) => openLedger(at, { signer: bank.signer(2), genesis });
+const money = interfaceOfModule(standardModule("std/money") ?? assert.fail());
+const signing = (at = url) => openLedger(at, { signer: bank.signer(2), genesis, interface: money });
 const keyOf = (owner: string) => `key("${owner.slice("key:".length)}")`;
 const usd = `Unit(${keyOf(principal(0))}, "USD")`;
 const purseOf = (name: string) => `get purse[${usd}, Account(${keyOf(principal(0))}, "${name}")].amount`;
@@ -104,6 +108,12 @@ test.serial(
     await t.throwsAsync(signing().send({ signed }), { instanceOf: Refused, message: /has run before/ });
     await t.throwsAsync(ledger.send({ signed: await sign(principal(1)) }), { message: /NotSigned/ });
     t.is(await balanceOf("shop"), "1");
+    // The first entries have no time, so no period can be known to leave them out.
+    const { detail } = await read("/v1/entries?since=2000-01-01");
+    const [, firstTimed] = /have no time; start from (\d+)/.exec(detail) ?? t.fail(detail);
+    t.like(await read(`/v1/entries?since=2000-01-01&limit=1&from=${firstTimed}`), {
+      entries: [{ index: Number(firstTimed) }],
+    });
     await running.stop();
     running = await start(url);
   },

@@ -59,7 +59,6 @@ test("a node that is starting has no vote", (t) => {
 test("faults left depend on the links, and a stall stops the cluster whatever they are", (t) => {
   t.like(view(statusesWith(4, ring)), { faultsLeft: 1, brokenLinks: ring, cutOff: [], stalled: false });
   t.like(view(statusesWith(4, star)), { faultsLeft: 0, brokenLinks: star, cutOff: [] });
-  t.like(view(statusesWith(4, ring, { version: "0.11.0" })), { faultsLeft: -1 });
   t.like(view(statusesWith(4, [], { stalledMs: 30_000 })), { faultsLeft: -1, stalled: true });
 });
 

@@ -20,13 +20,12 @@ test("a request that its caller has given up leaves no unhandled rejection when 
   await nextTurn();
 });
 
-test("a read warns without the validators if a parameter has a name, however JSON spells it", async (t) => {
+test("a read is refused without the validators if a parameter has a name, however JSON spells it", async (t) => {
   const rows = { path: "/v1/tables/:table", handle: async () => json({}) } as unknown as ServedRoute;
-  const warns = async (key: string): Promise<boolean> => {
+  const isRefused = async (key: string): Promise<boolean> => {
     const call = { search: new URLSearchParams({ key }), signal: new AbortController().signal } as RawCall;
-    const { headers } = await withCurrentMembers(rows, closed).handle(call);
-    return headers?.["Juno-Warnings"] !== undefined;
+    return (await withCurrentMembers(rows, closed).handle(call)).status === 503;
   };
-  for (const key of ["@north", '["@north"]', '["\\u0040north"]', '["@\\u006eorth"]']) t.true(await warns(key), key);
-  for (const key of ["north", '["info@north.example"]']) t.false(await warns(key), key);
+  for (const key of ["@north", '["@north"]', '["\\u0040north"]', '["@\\u006eorth"]']) t.true(await isRefused(key), key);
+  for (const key of ["north", '["info@north.example"]']) t.false(await isRefused(key), key);
 });

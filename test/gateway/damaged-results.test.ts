@@ -43,7 +43,7 @@ function allOf(results: Results) {
   ]);
 }
 
-test("after any changed bit, the results are the same or are known to be damaged", (t) => {
+test("after any changed bit, the results are the same or are known to be damaged", async (t) => {
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const file = join(folder.path, "results.sqlite");
@@ -68,7 +68,7 @@ test("after any changed bit, the results are the same or are known to be damaged
   );
   let found = 0;
   for (const [seed, used] of pages) {
-    for (const [at, bit] of fc.sample(fc.tuple(fc.constantFrom(...used), fc.nat(7)), { seed, numRuns: 15 })) {
+    for (const [at, bit] of await fc.sample(fc.tuple(fc.constantFrom(...used), fc.nat(7)), { seed, numRuns: 15 })) {
       writeFileSync(file, bytes.with(at, (bytes[at] ?? 0) ^ (1 << bit)));
       try {
         // A file that seems to belong to another cluster is made again.

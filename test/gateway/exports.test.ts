@@ -15,6 +15,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
+import { askAt } from "./configured-gateway.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -42,12 +43,11 @@ const publish = (path: string, text: string) =>
   send(encodeContractCommand({ kind: "publish", path, source: `module ${path} upgrade by ${me}\n${text}` }));
 const run = (module: string, command: string, args: object) => send({ module, command, args: { ...args }, gas: 5e6 });
 
-/** `before` may return the answer of another gateway. */
-async function proxy(t: ExecutionContext, before: (url: URL) => Promise<string | undefined>): Promise<string> {
+async function proxy(t: ExecutionContext, before: (url: URL) => Promise<void>): Promise<string> {
   const server = createServer(async ({ url: path = "" }, response) => {
     const url = new URL(path, running.url);
-    const other = await before(url);
-    const answer = other === undefined ? await fetch(url) : new Response(other);
+    await before(url);
+    const answer = await fetch(url);
     response.writeHead(answer.status).end(await answer.text());
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -85,7 +85,7 @@ test.serial("an export is of one index during payments, and starts again after a
     stdout.match(/\d+$/gm)?.reduce((sum, text) => sum + Number(text), 0);
 
   t.is(sumOf(await csv("bank.purse", url)), 11_000);
-  const rows = await all(openLedger(url).rows("bank.purse", { at: "now", limit: 1000 }));
+  const rows = await all(openLedger(url).rows("bank.purse", { limit: 1000 }));
   t.deepEqual([rows.length, rows[1]?.value, rows.at(-1)?.key], [1099, "10", ["1098"]]);
   t.like(await csv("bank.purse", running.url, "--at", `${opened}`, "--key", "[1099]"), {
     stdout: "n,value\n1099,10\n",
@@ -95,9 +95,26 @@ test.serial("an export is of one index during payments, and starts again after a
   const refused = await csv("bank.purse", url, "--at", `${opened}`);
   t.like(refused, { code: 1, stdout: "" });
   t.regex(refused.stderr, /from index \d+ on, since its module was published or upgraded there/);
+});
 
-  const old = await proxy(t, async ({ searchParams }) => void searchParams.delete("at"));
-  await t.throwsAsync(all(openLedger(old).rows("bank.purse", { at: opened })), { message: /version 0.4/ });
+test.serial("all pages of a plain listing show the state of the first", async (t) => {
+  await publish("purses", bank);
+  await run("purses", "open", { count: 250 });
+  const page = (search: string) => askAt(`${running.url}/v1/tables/purses.purse?${search}`);
+  let [sum, from] = [0, 0];
+  const first = await page("");
+  for (let one = first; ; one = await page(`after=${one.next}`)) {
+    t.is(one.index, first.index);
+    for (const { value } of one.rows) sum += Number(value);
+    if (one.next === null) break;
+    // From a row that has been read to one that has not.
+    await run("purses", "move", { from: from++, to: 249 });
+  }
+  t.is(sum, 2_500);
+  t.like(await page(`after=${first.next}&at=${first.index + 1}`), { status: 400 });
+  t.like(await page(`after=${first.next.split("~")[1]}`), { status: 400 });
+  await publish("purses", `${bank}\nmigrate table purse (n : Int) = 2 * n`);
+  t.like(await page(`after=${first.next}`), { status: 410, code: "gone" });
 });
 
 test.serial("fractions are numbers next to their exact text, also nested, huge and in keys", async (t) => {
@@ -131,42 +148,35 @@ command set (share, rate : Rat, cap : Maybe(Rat)) =
   ]);
 });
 
-test.serial(
-  "behind a late gateway the mirror gets an upgrade's columns, and never locks its file while it waits",
-  async (t) => {
-    const file = at("late.sqlite");
-    const command = (values: string) => `table t : (n : Nat) => R\ncommand add (n : Nat) = put t[n] = R(${values})`;
-    await publish("late", `data R = R { old : Nat }\n${command("n")}`);
-    const index = await run("late", "add", { n: 1 });
-    t.like(await mirror(file), { code: 0 });
-    const stale = await (await fetch(`${running.url}/v1/modules/late`)).text();
-    const migration = "data Old = Old { old : Nat }\nmigrate table t (o : Old) = R(o.old + 1, true)";
-    await publish("late", `data R = R { fresh : Nat, is : Bool }\n${command("n, false")}\n${migration}`);
-    await run("late", "add", { n: 5 });
-    const locked: unknown[] = [];
-    let [views, lateAnswers] = [0, 2];
-    const url = await proxy(t, async ({ pathname, searchParams }) => {
-      try {
-        select(file, `CREATE VIEW mine${views++} AS SELECT n FROM "late.t"`);
-      } catch (error) {
-        locked.push(error);
-      }
-      if (pathname !== "/v1/modules/late") return undefined;
-      t.true(Number(searchParams.get("atLeast")) > index);
-      // Like a late gateway of version 0.3, which does not wait.
-      return lateAnswers-- > 0 ? stale : undefined;
-    });
-    t.like(await mirror(file, url), { code: 0 });
-    t.deepEqual(locked, []);
-    t.deepEqual(
-      select(file, 'SELECT * FROM "late.t" ORDER BY n').map((row) => row.slice(2)),
-      [
-        [1, 2, 1],
-        [5, 5, 0],
-      ],
-    );
-  },
-);
+test.serial("the mirror gets an upgrade's columns, and never locks its file while it waits", async (t) => {
+  const file = at("late.sqlite");
+  const command = (values: string) => `table t : (n : Nat) => R\ncommand add (n : Nat) = put t[n] = R(${values})`;
+  await publish("late", `data R = R { old : Nat }\n${command("n")}`);
+  const index = await run("late", "add", { n: 1 });
+  t.like(await mirror(file), { code: 0 });
+  const migration = "data Old = Old { old : Nat }\nmigrate table t (o : Old) = R(o.old + 1, true)";
+  await publish("late", `data R = R { fresh : Nat, is : Bool }\n${command("n, false")}\n${migration}`);
+  await run("late", "add", { n: 5 });
+  const locked: unknown[] = [];
+  let views = 0;
+  const url = await proxy(t, async ({ pathname, searchParams }) => {
+    try {
+      select(file, `CREATE VIEW mine${views++} AS SELECT n FROM "late.t"`);
+    } catch (error) {
+      locked.push(error);
+    }
+    if (pathname === "/v1/modules/late") t.true(Number(searchParams.get("atLeast")) > index);
+  });
+  t.like(await mirror(file, url), { code: 0 });
+  t.deepEqual(locked, []);
+  t.deepEqual(
+    select(file, 'SELECT * FROM "late.t" ORDER BY n').map((row) => row.slice(2)),
+    [
+      [1, 2, 1],
+      [5, 5, 0],
+    ],
+  );
+});
 
 test.serial("the mirror finishes its round in a steady stream of shortened outcomes", async (t) => {
   const command = "command set (n : Nat, text : Text) =\n  put t[n] = n\n  [text, text, text]";
@@ -175,14 +185,27 @@ test.serial("the mirror finishes its round in a steady stream of shortened outco
   const url = await proxy(t, async ({ pathname }) => {
     if (/^\/v1\/(tables\/long|entries)/.test(pathname) && indexes.length < 30)
       indexes.push(await run("long", "set", { n: indexes.length, text: "x".repeat(40_000) }));
-    return undefined;
   });
   const file = at("long.sqlite");
-  const { code, stderr } = await mirror(file, url);
-  t.regex(stderr, /is shortened/);
+  const { code } = await mirror(file, url);
+  t.like(await openLedger(running.url).entries(indexes[0] ?? 0, 1, { typed: true }), [{ cut: true }]);
   t.true(code === 0 && indexes.length < 30, `${indexes.length} entries`);
   const position = Number(select(file, "SELECT position FROM juno_mirror"));
   t.deepEqual(select(file, 'SELECT count(*) FROM "long.t"'), [[indexes.filter((one) => one <= position).length]]);
+});
+
+test.serial("a unique index of one's own stops the mirror, and removes no row", async (t) => {
+  await publish("unique", bank);
+  const file = at("unique.sqlite");
+  t.like(await mirror(file), { code: 0 });
+  select(file, 'CREATE UNIQUE INDEX mine ON "unique.purse" (value)');
+  await run("unique", "open", { count: 2 });
+  const { code, stderr } = await mirror(file);
+  t.is(code, 1);
+  t.regex(stderr, /UNIQUE constraint failed/);
+  select(file, "DROP INDEX mine");
+  t.like(await mirror(file), { code: 0 });
+  t.deepEqual(select(file, 'SELECT count(*) FROM "unique.purse"'), [[2]]);
 });
 
 const unpacked = (name: string) =>
@@ -203,7 +226,7 @@ test.serial("the mirror refuses every file that is not its own, and leaves it as
   }
 });
 
-test.serial("a mirror of version 0.3 is migrated, and that version's writes then fail", async (t) => {
+test.serial("a mirror of version 0.3 is migrated", async (t) => {
   const file = at("old.sqlite");
   writeFileSync(file, unpacked("mirror"));
   const source = readFileSync(new URL("../upgrades/0.3/cluster/rates.hop", import.meta.url), "utf8");
@@ -223,7 +246,4 @@ test.serial("a mirror of version 0.3 is migrated, and that version's writes then
       texts.map((text) => [divide(text), text]),
     );
   }
-  t.throws(() => select(file, "INSERT OR REPLACE INTO juno_mirror (rowid, cluster, position) VALUES (1, '', 9)"), {
-    message: /Juno 0.4 or later keeps this file/,
-  });
 });

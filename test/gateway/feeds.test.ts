@@ -142,7 +142,7 @@ for (const [name, read] of Object.entries(readers)) {
 
     const wanted = [4, 5, 7];
     const batch = fc.array(fc.constantFrom(0, 0, 0, 1), { minLength: 1, maxLength: 5 });
-    for (const clients of [[0, 0], ...fc.sample(batch, { numRuns: 4 })]) {
+    for (const clients of [[0, 0], ...(await fc.sample(batch, { numRuns: 4 }))]) {
       wanted.push(...clients.flatMap((client, row) => (client === 1 ? results.last + 1 + row : [])));
       append(...clients);
       await wire.hasPosition(results.last);

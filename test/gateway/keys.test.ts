@@ -69,7 +69,7 @@ test("keys of version 0.2 hold: with quotes, by their bodies' bytes, and with th
   await post("/v1/batch", batchOf(2), keyed("b"));
   change(
     data,
-    `DROP TABLE age; DROP VIEW note; DROP TABLE key_note; PRAGMA user_version = 0; DELETE FROM command WHERE key = 'b' AND position = 0;
+    `DROP TABLE age; DROP TABLE key_note; PRAGMA user_version = 0; DELETE FROM command WHERE key = 'b' AND position = 0;
      UPDATE command SET key = '"' || key || '"', body = x'${createHash("sha256").update(batchOf(2)).digest("hex")}'`,
   );
   await restart();

@@ -125,70 +125,76 @@ test.serial("a slow gateway gets pruned entries from the archives, and a damaged
   t.is(node.output.match(/gateways cannot get entries from \S+ledger-1-/g)?.length, 1);
 });
 
-test.serial("a gateway that is behind refuses nothing for good, and its readers wait or warn", async (t) => {
-  const { dir, ledger, publish, fill, proxy, startGateway } = await setUp(t);
-  const { index: early } = await publish("early");
-  const { url, ask, until } = await startGateway();
-  await until(200, `/v1/modules?atLeast=${early}`);
-  const next = await holdLog(proxy);
-  await fill(far);
-  await publish("late");
-  await publish("early", `${notes}command added (n : Int) = put notes[n] = 0`);
-  await ledger.call("early", "note", { args: { n: 7 } });
-  const { index: last } = await ledger.send("CreateAccount Bob");
-  // The next answer shows the gateway how far the log goes.
-  proxy.hold(after(next));
-  await until(503, "/readyz");
+test.serial(
+  "a gateway that is behind refuses nothing for good, and its readers wait unless they accept old answers",
+  async (t) => {
+    const { dir, ledger, publish, fill, proxy, startGateway } = await setUp(t);
+    const { index: early } = await publish("early");
+    const { url, ask, until } = await startGateway();
+    await until(200, `/v1/modules?atLeast=${early}`);
+    const next = await holdLog(proxy);
+    await fill(far);
+    await publish("late");
+    await publish("early", `${notes}command added (n : Int) = put notes[n] = 0`);
+    await ledger.call("early", "note", { args: { n: 7 } });
+    const { index: last } = await ledger.send("CreateAccount Bob");
+    // The next answer shows the gateway how far the log goes.
+    proxy.hold(after(next));
+    await until(503, "/readyz");
 
-  const valid: readonly (readonly [string, unknown?])[] = [
-    ["/v1/commands?wait=60", callOf("late")],
-    ["/v1/commands?wait=60", callOf("early", "added")],
-    ["/v1/query", { module: "late", expression: "1" }],
-    ["/v1/modules/late"],
-    ["/v1/tables/late.notes"],
-    ["/v1/entries?table=late.notes"],
-  ];
-  const askAll = (field: string) => Promise.all(valid.map(async ([path, body]) => (await ask(path, body))[field]));
-  t.deepEqual(await askAll("code"), Array(valid.length).fill("behind"));
-  const ann = await ask("/v1/accounts/Ann");
-  t.like(ann, { status: 200, warnings: undefined });
-  t.true(Number(ann.headers.get("Juno-Behind")) >= last - ann.index);
-  const bob = await ask("/v1/accounts/Bob?colour=red");
-  t.is(bob.status, 404);
-  t.regex(bob.warnings.join(), /colour.*the gateway is [\d,]+ entries behind/);
-  const juno = (...words: string[]) => runJunoHere([...words, "--gateway", url]);
-  for (const verb of [
-    ["contract", "rows", "early.notes"],
-    ["books", "list"],
-  ]) {
-    const { code, stderr } = await juno(...verb);
-    t.is(code, 0);
-    t.regex(stderr, /^warning: the gateway is [\d,]+ entries behind the cluster/);
-  }
+    const valid: readonly (readonly [string, unknown?])[] = [
+      ["/v1/commands?wait=60", callOf("late")],
+      ["/v1/commands?wait=60", callOf("early", "added")],
+      ["/v1/query", { module: "late", expression: "1" }],
+      ["/v1/modules/late"],
+      ["/v1/accounts/Ann"],
+      ["/v1/tables/late.notes"],
+      ["/v1/entries?table=late.notes"],
+    ];
+    const askAll = (field: string) => Promise.all(valid.map(async ([path, body]) => (await ask(path, body))[field]));
+    t.deepEqual(await askAll("code"), Array(valid.length).fill("behind"));
+    const ann = await ask("/v1/accounts/Ann?stale=1");
+    t.like(ann, { status: 200, warnings: undefined });
+    t.true(Number(ann.headers.get("Juno-Behind")) >= last - ann.index);
+    const bob = await ask("/v1/accounts/Bob?stale=1");
+    t.is(bob.status, 404);
+    t.regex(bob.warnings.join(), /^the gateway is [\d,]+ entries behind/);
+    const juno = (...words: string[]) => runJunoHere([...words, "--gateway", url]);
+    for (const verb of [
+      ["contract", "rows", "early.notes"],
+      ["books", "list"],
+    ]) {
+      const { code, stderr } = await juno(...verb, "--stale");
+      t.is(code, 0);
+      t.regex(stderr, /^warning: the gateway is [\d,]+ entries behind the cluster/);
+    }
 
-  // The mirror ends although the gateway never reaches the end of the log, nor its own last command.
-  const file = join(dir, "mirror.sqlite");
-  const mirroring = juno("mirror", file, "--once");
-  const select = (sql: string) => {
-    using db = new DatabaseSync(file, { readOnly: true, timeout: 10_000 });
-    return db.prepare(sql).get();
-  };
-  await eventually("its first round", () => Promise.try(select, "SELECT * FROM juno_mirror").catch(() => undefined));
-  const { index: reached } = await ledger.send("ObserveAccount Ann");
-  await fill(far);
-  t.like(await ask("/v1/commands?wait=60", "ObserveAccount Ann"), { status: 200 });
-  proxy.hold(after(reached));
-  t.like(await mirroring, { code: 0 });
-  t.true(Number(select("SELECT position FROM juno_mirror")?.position) >= last);
-  t.like(select('SELECT count(*) AS count FROM "early.notes"'), { count: 1 });
+    // The mirror ends although the gateway never reaches the end of the log, nor its own last command.
+    const file = join(dir, "mirror.sqlite");
+    const mirroring = juno("mirror", file, "--once");
+    const select = (sql: string) => {
+      using db = new DatabaseSync(file, { readOnly: true, timeout: 10_000 });
+      return db.prepare(sql).get();
+    };
+    await eventually("its first round", () => Promise.try(select, "SELECT * FROM juno_mirror").catch(() => undefined));
+    const { index: reached } = await ledger.send("ObserveAccount Ann");
+    await fill(far);
+    t.like(await ask("/v1/commands?wait=60", "ObserveAccount Ann"), { status: 200 });
+    proxy.hold(after(reached));
+    t.like(await mirroring, { code: 0 });
+    t.true(Number(select("SELECT position FROM juno_mirror")?.position) >= last);
+    t.like(select('SELECT count(*) AS count FROM "early.notes"'), { count: 1 });
 
-  proxy.release();
-  await until(200, "/readyz");
-  t.deepEqual(await askAll("status"), Array(valid.length).fill(200));
-  await until(400, "/v1/commands", callOf("early", "missing"));
-  await until(404, "/v1/modules/missing");
-  t.like(await juno("contract", "rows", "early.notes"), { code: 0, stderr: "" });
-});
+    const waiting = ask("/v1/accounts/Bob");
+    proxy.release();
+    t.not((await waiting).status, 404);
+    await until(200, "/readyz");
+    t.deepEqual(await askAll("status"), Array(valid.length).fill(200));
+    await until(400, "/v1/commands", callOf("early", "missing"));
+    await until(404, "/v1/modules/missing");
+    t.like(await juno("contract", "rows", "early.notes"), { code: 0, stderr: "" });
+  },
+);
 
 test.serial("juno books computes no commands from a book that is out of date", async (t) => {
   const { dir, ledger, fill, proxy, startGateway } = await setUp(t);

@@ -1,4 +1,5 @@
 import test from "ava";
+import { createPastRows } from "../../gateway/replica/past-rows.ts";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
@@ -22,7 +23,13 @@ function ledgerWith(count: number): (place: number) => Promise<number> {
   return async (place) => {
     while (openRows.count > 0) openRows.trim();
     const before = threadMicros();
-    const page = accepted(await readPage(found, { key: [Math.floor((place * count) / 100)], limit: 100 }, () => 0));
+    const page = accepted(
+      await readPage(
+        found,
+        { key: [Math.floor((place * count) / 100)], limit: 100 },
+        { past: createPastRows(0), at: 0 },
+      ),
+    );
     if (page.rows.length !== 100) throw new Error(`a page of ${page.rows.length} rows`);
     return (threadMicros() - before) / 1000;
   };

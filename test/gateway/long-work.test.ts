@@ -10,6 +10,7 @@ import {
   queryInTurns,
   sourcesFor,
 } from "../../gateway/replica/checker-link.ts";
+import { createPastRows } from "../../gateway/replica/past-rows.ts";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { sliceRows, typedInSteps } from "../../gateway/typed-in-steps.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
@@ -114,7 +115,7 @@ test("a large row is printed and read in different turns", async (t) => {
     turns++;
     ticker = setImmediate(count);
   });
-  const page = accepted(await readPage(found, { limit: 4 }, () => 0));
+  const page = accepted(await readPage(found, { limit: 4 }, { past: createPastRows(0), at: 0 }));
   clearImmediate(ticker);
   t.deepEqual(
     page.rows.map(({ value }, i) => value === values[i]),

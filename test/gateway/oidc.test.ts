@@ -64,7 +64,7 @@ const client = writeClientFiles(folder.path, cluster);
 const section = (keys: string) => `[oidc]\nissuer = "${issuer}"\naudience = "${audience}"\njwksUrl = "${keys}"\n`;
 const config = (more = "") => writeConfig(join(folder.path, "own"), client, section(`${issuer}/jwks`) + more);
 let gateway = await startConfigured(config());
-const read = (token?: string) => askAt(`${gateway.url}/v1/members`, { token });
+const read = (token?: string) => askAt(`${gateway.url}/v1/members?stale=1`, { token });
 
 test.after.always(async () => {
   await gateway.stop();
@@ -135,7 +135,7 @@ function signer(): (claims: object) => Promise<string> {
 test.serial("only whole scopes count", async (t) => {
   const sign = signer();
   const routes: Record<string, [path: string, body?: string]> = {
-    read: ["/v1/members"],
+    read: ["/v1/members?stale=1"],
     demo: ["/v1/commands", "ObserveAccounts"],
     "deal-read": ["/v1/deals"],
     "deal-erase": [`/v1/deals/${"0".repeat(64)}/erasures`, "{}"],

@@ -1,8 +1,7 @@
 /** Requests as programs of the original Juno send them. */
-import test from "ava";
-import { gatewayTo, jsonIn } from "./running-gateway.ts";
+import { gatewayTo, jsonIn, testWithoutToken } from "./running-gateway.ts";
 
-test("the original Juno's requests have its answers, with real log indexes", async (t) => {
+testWithoutToken("the original Juno's requests have its answers, with real log indexes", async (t) => {
   const { post } = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
   const digest = { hash: "myhash", key: "string" };
   const ask = async (path: string, payload: object) =>
@@ -31,29 +30,34 @@ test("the original Juno's requests have its answers, with real log indexes", asy
   t.regex((await post("/hopper", "Observe")).text, /unknown command/);
 });
 
-test("amounts are exact, charsets are read, and a mistaken request sends nothing", async (t) => {
-  const { ask, post } = await gatewayTo(t, ["honest"]);
-  const send = async (path: string, payload: string, headers = {}) =>
-    jsonIn(
-      await ask("POST", `/api/juno/v1/${path}`, { body: Buffer.from(`{"payload":${payload}}`, "latin1"), headers }),
-    );
-  for (const [path, payload, message] of [
-    ["accounts/adjust", '{"account":"Ann","ammount":5}', /ammount/],
-    ["accounts/adjust", '{"account":"Ann","sum":5}', /amount/],
-    ["cmd/batch", JSON.stringify({ cmds: ['{"account":"Ann","sum":5}'] }), /sum/],
-    ["accounts/create", '{"account":"José"}', /not UTF-8/],
-    ["poll", '{"cmdids":[{"toString":1}]}', /cmdids\[0\]/],
-  ] as const) {
-    const answer = await send(path, payload);
-    t.is(answer.status, "Failure");
-    t.regex(String(answer.message), message);
-  }
-  const latin = { "Content-Type": "application/json; charset=ISO-8859-1" };
-  await send("accounts/create", '{"account":"José"}', latin);
-  await send("accounts/adjust", '{"account":"José","amount":12345678901234567.89}', latin);
-  await send("cmd/batch", JSON.stringify({ cmds: ['{"account":"José","amount":2e-2}'] }), latin);
-  t.like(jsonIn(await post("/v1/commands", "ObserveAccount José")), {
-    index: 4,
-    text: "Just (1234567890123456791 % 100)",
-  });
-});
+testWithoutToken(
+  "amounts are exact, bodies are UTF-8 whatever they declare, and a mistaken request sends nothing",
+  async (t) => {
+    const { ask, post } = await gatewayTo(t, ["honest"]);
+    const send = async (path: string, payload: string, headers = {}, encoding: BufferEncoding = "utf8") =>
+      jsonIn(
+        await ask("POST", `/api/juno/v1/${path}`, { body: Buffer.from(`{"payload":${payload}}`, encoding), headers }),
+      );
+    for (const [path, payload, message] of [
+      ["accounts/adjust", '{"account":"Ann","ammount":5}', /ammount/],
+      ["accounts/adjust", '{"account":"Ann","sum":5}', /amount/],
+      ["cmd/batch", JSON.stringify({ cmds: ['{"account":"Ann","sum":5}'] }), /sum/],
+      ["poll", '{"cmdids":[{"toString":1}]}', /cmdids\[0\]/],
+    ] as const) {
+      const answer = await send(path, payload);
+      t.is(answer.status, "Failure");
+      t.regex(String(answer.message), message);
+    }
+    const latin = { "Content-Type": "application/json; charset=ISO-8859-1" };
+    const western = { "Content-Type": "application/json; charset=windows-1252" };
+    const { message } = await send("accounts/create", '{"account":"\x80"}', western, "latin1");
+    t.regex(String(message), /the body's line 1 is not UTF-8; send it as UTF-8$/);
+    await send("accounts/create", '{"account":"José"}', latin);
+    await send("accounts/adjust", '{"account":"José","amount":12345678901234567.89}', latin);
+    await send("cmd/batch", JSON.stringify({ cmds: ['{"account":"José","amount":2e-2}'] }), latin);
+    t.like(jsonIn(await post("/v1/commands", "ObserveAccount José")), {
+      index: 4,
+      text: "Just (1234567890123456791 % 100)",
+    });
+  },
+);

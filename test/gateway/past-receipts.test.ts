@@ -27,7 +27,7 @@ const create = (log: ReportedLog) => {
 };
 const round = (log: ReportedLog, time: number) => [0, 1, 2, 3].map((node) => report(log, node, time + node));
 
-test("whatever one validator reports, each entry gets an honest clock's time, and a receipt with that time", (t) => {
+test("whatever one validator reports, each entry gets an honest clock's time, and a receipt with that time", async (t) => {
   const step = fc.record({
     node: fc.constantFrom("client", "client", 0, 1, 2, 3, 3),
     lag: fc.nat(3),
@@ -64,7 +64,7 @@ test("whatever one validator reports, each entry gets an honest clock's time, an
       t.true(first <= index && log.results.timeOf(first) === time && log.results.timeOf(first - 1) !== time);
     }
   });
-  fc.assert(property, seededRuns(5));
+  await fc.assert(property, seededRuns(5));
 });
 
 test("receipts come from a gateway that began at a snapshot, and from one that has pruned", (t) => {

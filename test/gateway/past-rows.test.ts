@@ -1,6 +1,7 @@
 /** Pages of an earlier state equal the table as it was then, whatever changes between them. */
 
 import test from "ava";
+import { viewsMax } from "../../gateway/limits.ts";
 import { createPastRows, firstIndexOf, watchEntry } from "../../gateway/replica/past-rows.ts";
 import { Forgotten, findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
@@ -30,8 +31,8 @@ function ledgerWith(sizeMax?: number) {
   const { ok, text } = apply(publish(source()));
   if (!ok) throw new Error(text);
   const found = () => accepted(findTable(machine.contracts, "m.t"));
-  const page = async (limit: number, at?: number, after?: string) =>
-    accepted(await readPage(found(), { limit, after }, () => index, at === undefined ? at : { past, at }));
+  const page = async (limit: number, at = index, after?: string) =>
+    accepted(await readPage(found(), { limit, after }, { past, at }));
   const all = async () => {
     const rows = [];
     for (let one = await page(1000); ; one = await page(1000, undefined, one.next)) {
@@ -56,7 +57,7 @@ test("the pages of an index have its rows, whatever is changed, added, removed a
     fc.array(changes),
     fc.integer({ min: 1, max: 5 }),
   );
-  const property = fc.asyncProperty(history, async ([before, after, between, limit]) => {
+  const property = fc.property(history, async ([before, after, between, limit]) => {
     const { past, run, page, all, found, index } = ledgerWith(150_000);
     found().machine.home.openRows.max = 2;
     for (const text of before) t.is(run(text).ok, !text.startsWith("spoil"));
@@ -81,12 +82,18 @@ test("a reader keeps its state beyond the limit, while a new one is refused, as 
   const { next } = await page(3, at);
   for (let value = 2; value < 9; value++) run(`set("a", 0, 10, ${value})`);
   t.true(past.first > at + 1);
-  t.deepEqual((await page(100, at, next ?? "")).rows, wanted.slice(3));
   await t.throwsAsync(page(100, past.first - 1), { instanceOf: Forgotten });
   t.is((await page(100, past.first)).rows[9]?.value, `${past.first - 1}`);
+  await page(1, at, next ?? "");
+  // Readers that stop after a first page do not take its place.
+  for (let value = 9; value < 9 + 2 * viewsMax; value++) {
+    run(`set("a", 0, 10, ${value})`);
+    await page(1);
+  }
+  t.deepEqual((await page(100, at, next ?? "")).rows, wanted.slice(3));
 
   t.true(apply(publish(source("migrate table t (n : Nat) = n + 1"))).ok);
   t.is(firstIndexOf(past, found().table), index());
   await t.throwsAsync(page(100, at, next ?? ""), { instanceOf: Forgotten });
-  t.is((await page(1, index())).rows[0]?.value, "9");
+  t.is((await page(1, index())).rows[0]?.value, `${9 + 2 * viewsMax}`);
 });

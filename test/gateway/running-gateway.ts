@@ -1,8 +1,9 @@
 /** A gateway in the test's process, in front of validators whose manners the test chooses. */
 import { request } from "node:http";
 import { dirname, join } from "node:path";
-import type { ExecutionContext } from "ava";
+import test, { type ExecutionContext } from "ava";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { temporaryFolder, writeClientFiles } from "../cli/juno-process.ts";
 import { type Manner, startTestCluster, type TestCluster } from "../client/test-cluster.ts";
@@ -29,6 +30,12 @@ export type TestGateway = {
   /** Stops it and starts another one with the same files; commands under way are as after a crash. */
   readonly restart: (changes?: Partial<GatewayConfig["gateway"]>) => Promise<void>;
 };
+
+/** Declares a test that uses a gateway without a token. */
+export function testWithoutToken(title: string, run: (t: ExecutionContext) => Promise<void>): void {
+  if (knowsUsers()) test(title, run);
+  else test.skip(`${title} (skipped: only on Linux does a gateway answer without a token)`, run);
+}
 
 export async function gatewayTo(
   t: ExecutionContext,

@@ -1,11 +1,12 @@
 /** Two programs with one client's key send signed commands under the same number through a gateway. */
+
 import { join } from "node:path";
+import { base64 } from "@scure/base";
 import test, { type ExecutionContext } from "ava";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { base64Of } from "../../sdk/base64.ts";
 import { checkAnswers } from "../../sdk/check-answers.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
 import { openLedger } from "../../sdk/index.ts";
@@ -24,10 +25,12 @@ async function setUp(t: ExecutionContext) {
   const cluster = clusterIdOf(sha256, genesis);
   const sign = async (message: Uint8Array) => opensslEngine.sign(message, clientKey.secretSeed);
   const signer = { client: testClient, sign };
-  const greetings = await Promise.all([1, 2, 3, 4].map((node) => signGreeting(cluster, signer, node).then(base64Of)));
+  const greetings = await Promise.all(
+    [1, 2, 3, 4].map((node) => signGreeting(cluster, signer, node).then(base64.encode)),
+  );
   return {
     file: JSON.parse(renderGenesis(genesis)),
-    signed: async (text: string) => base64Of(await signCommand(cluster, signer, 5, Buffer.from(text))),
+    signed: async (text: string) => base64.encode(await signCommand(cluster, signer, 5, Buffer.from(text))),
     post: async (body: object) => jsonIn(await gateway.post("/v1/signed", JSON.stringify({ ...body, greetings }))),
   };
 }
@@ -73,8 +76,8 @@ test("a busy signer does not run into the numbers that another program has used 
   // Stands for a command under way, during which numbers follow each other.
   numbersOf(genesis.clusterId, 2).open.add(request);
   const [id, payment] = [accepted(readGenesis(genesis)).cluster, "AdjustAccount a 1%1"];
-  const signed = base64Of(await signCommand(id, signer(2), request + 36, Buffer.from(payment)));
-  const body = JSON.stringify({ signed, greetings: [base64Of(await signGreeting(id, signer(2), 0))] });
+  const signed = base64.encode(await signCommand(id, signer(2), request + 36, Buffer.from(payment)));
+  const body = JSON.stringify({ signed, greetings: [base64.encode(await signGreeting(id, signer(2), 0))] });
   t.is((await fetch(`${other}/v1/signed?wait=30`, { method: "POST", body })).status, 200);
   const results = await ledger.batch(Array(36).fill(payment));
   t.is(results.at(-1)?.changes[0]?.after, "37%1");

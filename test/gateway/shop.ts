@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { connect, type Ledger, type Result } from "../../client/index.ts";
-import { type Signer, signerOf } from "../../sdk/index.ts";
+import { type HttpLedger, openLedger, signerOf } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { Body } from "../../wire/types.ts";
-import { eventually, junoEntry, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { type HoldingProxy, holdingProxy } from "./holding-proxy.ts";
 
@@ -42,29 +42,30 @@ type Gateway = {
 type Shop = {
   readonly dir: string;
   readonly cluster: TestCluster;
-  readonly open: (client: number, library?: { readonly connect: typeof connect }) => Promise<Ledger>;
+  readonly open: (client: number) => Promise<Ledger>;
   readonly owner: Ledger;
   readonly sourceOf: (path: string, text: string) => string;
   readonly publish: (path: string, text: string) => Promise<Result>;
   readonly proxy: HoldingProxy;
   /** Puts another client behind a proxy of its own, before it connects. */
   readonly proxyFor: (client: number) => Promise<HoldingProxy>;
-  readonly signerOf: (client: number) => Promise<Signer>;
+  /** A ledger that signs as this client, and can call the module `echo`. */
+  readonly signingAt: (url: string, client: number) => Promise<HttpLedger>;
   readonly gatewayConfig: string;
-  readonly startGateway: (start?: typeof startConfigured) => Promise<Gateway>;
+  readonly startGateway: () => Promise<Gateway>;
   readonly holdLog: () => Promise<void>;
 };
 
 /** Client 0 owns the modules. Client 1, which the gateway uses, reaches the nodes through `proxy`. */
-export async function startShop(t: ExecutionContext, nodes = 1, entry: string = junoEntry): Promise<Shop> {
+export async function startShop(t: ExecutionContext, nodes = 1): Promise<Shop> {
   t.timeout(300_000);
   const cluster = await makeCluster(nodes, 5, 1);
   t.teardown(cluster.dispose);
   const { dir } = cluster.layout;
-  for (let node = 0; node < nodes; node++) cluster.start(node, mostlyIdle, entry);
+  for (let node = 0; node < nodes; node++) cluster.start(node, mostlyIdle);
   const configOf = (client: number) => join(dir, `client${client}/config.toml`);
-  const open = async (client: number, library = { connect }) => {
-    const ledger = await library.connect(configOf(client));
+  const open = async (client: number) => {
+    const ledger = await connect(configOf(client));
     t.teardown(ledger.close);
     return ledger;
   };
@@ -75,8 +76,8 @@ export async function startShop(t: ExecutionContext, nodes = 1, entry: string = 
     owner.send(encodeContractCommand({ kind: "publish", path, source: sourceOf(path, text) }));
   const proxy = await holdingProxy(t, cluster.layout);
   const gatewayConfig = writeConfig(join(dir, "gateway"), configOf(1), "unsigned = true");
-  const startGateway = async (start = startConfigured) => {
-    const { url, stop } = await start(gatewayConfig);
+  const startGateway = async () => {
+    const { url, stop } = await startConfigured(gatewayConfig);
     t.teardown(stop);
     const ask = (path: string, body?: unknown, key?: string) => askAt(url + path, { body, ...(key && { key }) });
     await eventually("the gateway", async () => (await ask("/readyz")).status === 200 || undefined);
@@ -88,10 +89,12 @@ export async function startShop(t: ExecutionContext, nodes = 1, entry: string = 
     await eventually("a request", async () => proxy.held()[0]);
   };
   const proxyFor = (client: number) => holdingProxy(t, cluster.layout, client);
-  const signerOfClient = async (client: number) => {
+  const signingAt = async (url: string, client: number) => {
     const pem = readFileSync(join(dir, `client${client}/key.pem`), "utf8");
     const der = createPrivateKey(pem.slice(pem.indexOf("-----BEGIN"))).export({ type: "pkcs8", format: "der" });
-    return signerOf(await crypto.subtle.importKey("pkcs8", der, "Ed25519", false, ["sign"]), client);
+    const signer = signerOf(await crypto.subtle.importKey("pkcs8", der, "Ed25519", false, ["sign"]), client);
+    const genesis = JSON.parse(readFileSync(cluster.layout.genesis, "utf8"));
+    return openLedger(url, { signer, genesis, interface: (await askAt(`${url}/v1/modules/echo`)).interface });
   };
   await publish("tariff", tariff(1));
   await publish("shop", shop(1));
@@ -104,7 +107,7 @@ export async function startShop(t: ExecutionContext, nodes = 1, entry: string = 
     publish,
     proxy,
     proxyFor,
-    signerOf: signerOfClient,
+    signingAt,
     gatewayConfig,
     startGateway,
     holdLog,

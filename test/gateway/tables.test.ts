@@ -95,7 +95,7 @@ test.serial(
       [{ table, key: [long, "40"] }, [large]],
       [{ table, key: ["other", 5] }, []],
       [{ event: "a/books.Noted" }, [noted]],
-      [{ event: "Noted", module: "std/money" }, []],
+      [{ event: "Noted", module: "demo/juno" }, []],
       [{ module: "a/books" }, [published, small, large, noted]],
     ] as const)
       t.deepEqual(
@@ -165,7 +165,7 @@ test.serial("after random commands, a migration and kill -9, the mirror equals t
     else await Promise.race([once(child.stdout, "data"), exited]);
     if (seed === 2) await publish(source("_index : Bool", "true", migration));
     if (seed === 3) await send("fill", { book: long, memo: long, count: 1100 });
-    for (const one of fc.sample(fc.oneof(notes, fc.record(key)), { seed, numRuns: 25 }))
+    for (const one of await fc.sample(fc.oneof(notes, fc.record(key)), { seed, numRuns: 25 }))
       await send("memo" in one ? "note" : "drop", one);
     child.kill("SIGKILL");
     t.deepEqual(await exited, [null, "SIGKILL"]);
@@ -218,12 +218,28 @@ test.serial("both clients refuse a misplaced limit or key, and ignore a program'
   t.true((await client.call("a/books", 'note("a", 1, "", 1)', own)).ok);
 });
 
-test.serial("the filter for an event passes an entry whose last events are left out", async (t) => {
+test.serial("feeds of an event and the mirror stop at events that the nodes left out or shortened", async (t) => {
   const more =
     "event Ended { n : Nat }\ncommand many (memo : Text) =\n  for n in range(9), _ = () { emit Noted { n, memo } }\n  emit Ended { n = 1 }";
   await publish(source("_index : Bool", "true", more));
-  const index = await send("many", { memo: "m".repeat(40_000) });
-  t.like(await entries({ event: "Ended" }), [{ index, cut: true }]);
+  const lacking = await send("many", { memo: "m".repeat(20_000) });
+  const shortened = await send("note", { book: "a", n: 1, memo: "m".repeat(40_000), amount: 1 });
+  const whole = await send("note", { book: "a", n: 1, memo: "", amount: 1 });
+  t.like(await entries({ event: "Ended", typed: false }), [{ index: lacking, cutEvents: true }]);
+  const other = await send(encodeContractCommand({ kind: "publish", path: "b", source: "module b\ncommand f () = 1" }));
+  t.like(await entries({ module: "b" }), [{ index: lacking, cutEvents: true }, { index: other }]);
+  const feed = (event: string, from: number) => openLedger(running.url).events({ event, from });
+  const stopsAt = (index: number) => ({ code: "gone", message: new RegExp(`entry ${index} .* from: ${index + 1}$`) });
+  await t.throwsAsync(feed("Ended", 1).next(), stopsAt(lacking));
+  await t.throwsAsync(feed("Noted", lacking + 1).next(), stopsAt(shortened));
+  const rest = feed("Noted", shortened + 1);
+  t.like((await rest.next()).value, { index: whole });
+  await rest.return();
+  const mirror = ["mirror", at("cut.sqlite"), "--once", "--gateway", running.url];
+  const stopped = await runJunoHere(mirror);
+  t.is(stopped.code, 1);
+  t.regex(stopped.stderr, new RegExp(`entry ${lacking} .* --skip-missing`));
+  t.like(await runJunoHere([...mirror, "--skip-missing"]), { code: 0 });
 });
 
 test.serial("outcomes that version 0.2 cut are computed again from the stored commands", async (t) => {

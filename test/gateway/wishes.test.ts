@@ -17,7 +17,7 @@ type Use = (more: Loose) => Loose;
 const cluster = await makeCluster(1, 2, 1);
 const { dir } = cluster.layout;
 cluster.start(0, oneThread);
-const { genesis, pay, principal, founding, user } = await bankOf(cluster);
+const { genesis, pay, principal, founding, user, signer } = await bankOf(cluster);
 const client = await connect(join(dir, "client0/config.toml"));
 for (const command of founding) await client.send(command);
 const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
@@ -116,7 +116,7 @@ test.serial(
   "every route refuses or names each parameter that it does not know, and refuses a second value",
   async (t) => {
     t.true(routes.length > 25);
-    for (const { id, method, path, query, body } of routes) {
+    for (const { id, method, path, query, body, sends } of routes) {
       t.true(method === "GET" || body !== undefined, `add a body for ${id}`);
       const strays = allNames.filter((name) => !query.includes(name));
       await Promise.all([
@@ -131,16 +131,14 @@ test.serial(
           }),
         ),
       ]);
-      const { json, text, warnings } = await ask(method, `${path}?memo=1`, body);
+      if (method === "GET") t.true((await ask(method, path, "{}")).isRefused, id);
+      const { status, json, warnings } = await ask(method, `${path}?memo=1`, body);
+      if (path.startsWith("/v1/") && !sends) {
+        t.deepEqual([status, /^the parameter memo is unknown; /.test(json.detail)], [400, true], id);
+        continue;
+      }
       t.deepEqual(warnings, ["the parameter memo was ignored"]);
-      if (json)
-        t.deepEqual(
-          json.warnings,
-          ["getGenesis", "getOpenApi", "getDocument", "discloseDeal"].includes(id) ? undefined : warnings,
-          id,
-        );
-      if (id === "followEntries") t.regex(text, /^: \{"warnings":/);
-      if (method === "GET") t.regex((await ask(method, path, "{}")).said, /the body was ignored/);
+      if (json) t.deepEqual(json.warnings, id === "getOpenApi" ? undefined : warnings, id);
     }
   },
 );
@@ -188,10 +186,7 @@ test.serial("a program's own fields pass with a warning, also where they resembl
   t.is(sent.json.warnings[1], "signer was ignored; did you mean signed?");
   const lossy = `{"id":12345678901234567890,"id":1,"meta":{"a":1,"a":2},"command":"${command}","command":"${command}"}`;
   t.like(await ask("POST", "/v1/commands", lossy), { status: 200, warnings: ["id was ignored", "meta was ignored"] });
-  t.like(await ask("GET", "/v1/entries?next=1&form=json&type=1&from=2&from=2"), {
-    status: 200,
-    warnings: { length: 3 },
-  });
+  t.like(await ask("GET", "/v1/entries?from=2&from=2"), { status: 200 });
   const keyed = await ask("POST", "/v1/commands?key=17", { command, key: 17 }, { "Idempotency-Key": "17" });
   t.like(keyed, { status: 200, warnings: { length: 2 } });
   t.like(await ask("POST", "/v1/commands", { command, key: 17 }, { "Idempotency-Key": "18" }), { status: 400 });
@@ -216,8 +211,10 @@ test.serial(
       '/v1/entries?where={"amount":1}',
       "/v1/entries?acount=Ann",
       "/v1/accounts?at=3",
+      "/v1/books/trade/balances?year=2025",
     ])
       t.is((await ask("GET", path)).status, 400, path);
+    t.regex((await ask("POST", "/v1/query", { ...bodies.query, year: 2025 })).json.detail, /^year is unknown/);
   },
 );
 
@@ -265,11 +262,15 @@ const feeds: Use[] = [
   async (more) => (await ledger.entries(1, 1, more))[0],
 ];
 
-test.serial("every options object of both clients names what it ignores", async (t) => {
-  for (const use of [...sending, ...queries, ...rows, ...feeds, (more: Loose) => openLedger(url, more)]) {
+test.serial("a command of both clients names the options that it ignores, and a read refuses them", async (t) => {
+  for (const use of [...sending, (more: Loose) => openLedger(url, more)]) {
     const { warnings } = await use({ memo: 1n, next: 1, cell: "B2", nothing: undefined });
     t.regex(`${warnings}`, /^memo was ignored,next was ignored[^,]*,cell was ignored[^,]*$/, `${use}`);
     t.is((await use({})).warnings, undefined);
+  }
+  for (const use of [...queries, ...rows, ...feeds, (more: Loose) => ledger.books.list(more)]) {
+    await t.throwsAsync(use({ year: 2025 }), { instanceOf: TypeError, message: /^year is unknown; / }, `${use}`);
+    t.is((await use({ nothing: undefined })).warnings, undefined);
   }
   for (const [result] of [
     await ledger.batch([call], { receipt: true }),
@@ -294,10 +295,10 @@ test.serial("both clients refuse a wish whose loss would change the answer", asy
   }
 });
 
-test.serial("a number that is no index or limit is refused or named, and the client goes on", async (t) => {
+test.serial("a number that is no index or limit is refused, and the client goes on", async (t) => {
   for (const wrong of [Number.NaN, Number.POSITIVE_INFINITY]) {
-    t.deepEqual((await ledger.send({ ...call, gas: wrong })).warnings, [`gas was ignored; it is ${wrong}`]);
-    t.deepEqual((await ledger.query("std/money", "1", wrong)).warnings, [`atLeast was ignored; it is ${wrong}`]);
+    await t.throwsAsync(ledger.send({ ...call, gas: wrong }), { message: /^gas: expected a whole number/ });
+    await t.throwsAsync(ledger.query("std/money", "1", wrong), { message: /^atLeast: expected a whole number/ });
   }
   // More than are asked at once, so that some begin during the answer to another.
   const given: Loose[] = [...Array(20).fill(1), Number.NaN, 1.5, "x", 2 ** 64, -1, "1", 1n, null];
@@ -307,4 +308,22 @@ test.serial("a number that is no index or limit is refused or named, and the cli
     ...given.slice(20, 24).map((one) => `TypeError: atLeast: expected a log index; is ${one}`),
     ...["7", "7", "7", "7"],
   ]);
+});
+
+test.serial("a signer takes neither genesis nor interface from the gateway, and they need a signer", async (t) => {
+  t.throws(() => openLedger(url, { signer: signer(0) }), {
+    instanceOf: TypeError,
+    message: /^genesis: a signer needs/,
+  });
+  t.throws(() => openLedger(url, { genesis }), { instanceOf: TypeError, message: /need a signer/ });
+  const signing = openLedger(url, { signer: signer(0), genesis });
+  // The gateway's copy of the log may still lack the library's last command.
+  const { index: last } = await ledger.send(call);
+  await t.throwsAsync(signing.send(own), { instanceOf: TypeError, message: /^interface: .* std\/money/ });
+  const { index } = await signing.send(own, { interface: money });
+  const sent = await signing.entries(last + 1, 1000, { client: 0, module: "std/money" });
+  t.deepEqual(
+    sent.map((entry) => entry.index),
+    [index],
+  );
 });

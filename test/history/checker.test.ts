@@ -68,7 +68,6 @@ const table = [{ key: ["1"], value: row(40, 1) }, ...numbers.map((n) => ({ key: 
 const rows: Of<"rows"> = { kind: "rows", via, index: 3, rows: table };
 const warned = (...warnings: string[]): Of<"rows"> => ({ ...rows, rows: table.map((row) => ({ ...row, warnings })) });
 const cutOff = "the gateway has yet to hear from the validators, so this answer may be out of date";
-const lagging = "the gateway is 300 entries behind the cluster, so this answer may be out of date";
 const csv = `n,balance,serial,rate2,rate2_exact\n1,41,1,0.025,1%40\n${numbers.map((n) => `${n},21,0,0.025,1%40\n`).join("")}`;
 const exported: Of<"export"> = { kind: "export", via, code: 0, csv };
 const sql = (n: number, balance: number, serial: number) => ({
@@ -133,7 +132,6 @@ test("true statements pass", (t) => {
     // The first request was still on its way.
     [send("a", large), error("a", "never")],
     [balance, rows, exported, { ...exported, at: 7 }, { ...exported, code: 1, csv: "" }, mirror, receipt, proof],
-    [warned(cutOff), warned(lagging)],
     [{ ...mirror, paid: [] }, { kind: "mirrorGap", via, first: 1, last: 3 } as const],
     [follow(3, {}), entry(paid), entry({ index: 4, request: 104, repeat: true }), entry(refusal(5))],
     [past(at(1_001)), follow(3, { since: "1970-01-01T00:00:01.001Z" }), entry(at(1_001))],
@@ -175,8 +173,8 @@ const lies: Record<Kind, readonly (readonly [RegExp, ...Observation[]])[]> = {
     [/the table at 2 has the false row/, { ...rows, index: 2 }],
     [/lacks the row/, { ...rows, rows: table.slice(1) }],
     [/has a row twice/, { ...rows, rows: [...table, table[0]] }],
-    [/the table at 2 has the false row/, { ...warned(cutOff), index: 2 }],
-    [/has the false row .*at was ignored/, warned(cutOff, "at was ignored")],
+    [/the table at 2 has the false row/, { ...rows, index: 2 }],
+    [/has the false row .*out of date/, warned(cutOff)],
   ],
   export: [
     [/the export at 7 has the false row/, { ...exported, csv: csv.replace("\n", "\n0,21,0,0.025,1%40\n") }],

@@ -93,7 +93,14 @@ async function finish(world: World, slowsReader: boolean, note: (line: string) =
   });
   await end(programIn(world, "mirror"), "SIGKILL");
   await waitUntil(world, "the mirror to reach the end", async () => {
-    const { code, stderr } = await runJunoHere(["mirror", operator.mirror, "--once", "--gateway", operator.balancer]);
+    const { code, stderr } = await runJunoHere([
+      "mirror",
+      operator.mirror,
+      "--once",
+      "--skip-missing",
+      "--gateway",
+      operator.balancer,
+    ]);
     programIn(world, "mirror").output += stderr;
     return code === 0 && readMirror(operator.mirror, operator.known).position >= operator.known;
   });

@@ -111,7 +111,7 @@ export async function startWorld(world: World): Promise<void> {
     writeFileSync(file, JSON.stringify({ ...shared, name, clients: { ...clients, library: 0 } } satisfies Setup));
     launch(world, name, (life) => ["--experimental-eventsource", "--no-warnings", userEntry, file, `${life}`]);
   }
-  launch(world, "mirror", () => [junoEntry, "mirror", mirror, "--gateway", balancer]);
+  launch(world, "mirror", () => [junoEntry, "mirror", mirror, "--skip-missing", "--gateway", balancer]);
   await waitUntil(world, "the users", () =>
     userNames.every((name) => programIn(world, name).output.includes("started")),
   );

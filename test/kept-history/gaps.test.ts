@@ -83,6 +83,9 @@ test.serial(
     for (const path of [`entries?from=${first}`, `events?from=${first}`, `entries/${missed.index}/proof`])
       t.like(await ask(site, `/v1/${path}`), { status: 410, first: Number(last) + 1 }, path);
     t.regex((await ask(site, "/v1/events")).text, /^id: 1\n.*event: problem\n.*lacks entries/s);
+    const mirror = ["mirror", at(site, "mirror.sqlite"), "--once", "--gateway", site.gateway?.url ?? ""];
+    t.regex((await juno(1, ...mirror)).stderr, /no longer has entries .* --skip-missing/);
+    t.regex((await juno(0, ...mirror, "--skip-missing")).stderr, /their events are missing here/);
 
     startNode(site, 3);
     await eventually("the gap to close", async () => site.gateway?.notes.find((note) => /no gap any more/.test(note)));

@@ -75,7 +75,7 @@ const names = [...Object.keys(mishaps), "pruning"];
 const size = { minLength: names.length, maxLength: names.length };
 const plans = fc.noBias(fc.tuple(fc.shuffledSubarray(names, size), fc.array(fc.nat(999), size)));
 
-for (const [run, [order, numbers]] of fc.sample(plans, { seed: searchSeed, numRuns: cases(1) }).entries()) {
+for (const [run, [order, numbers]] of (await fc.sample(plans, { seed: searchSeed, numRuns: cases(1) })).entries()) {
   test.serial(`history ${run} outlasts ${order.join(", ")}`, async (t) => {
     const site = await openSite(t, [pruning]);
     const world: World = { site, files: [], owed: [] };

@@ -1,7 +1,9 @@
 /** The only validator's disk is damaged, or put back to an earlier state. */
-import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import test from "ava";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import {
   ask,
@@ -17,6 +19,7 @@ import {
   pruning,
   receipts,
   recover,
+  recoverWith,
   startGateway,
   startNode,
   stopGateway,
@@ -63,7 +66,41 @@ test.serial("a recovery takes the sound parts of a damaged store and a backup, a
   await site.cluster.end(0, "SIGTERM");
 
   damageEntry(store, late.index);
-  t.regex((await recover(site, node, backup)).stdout, /continues after index 4[5-9]\d\nCOMMANDS ARE LOST: entries/);
+  t.regex(
+    (await recoverWith(1, site, node, backup)).stdout,
+    /continues after index 4[5-9]\d\nCOMMANDS ARE LOST: entries/,
+  );
+});
+
+test.serial("a recovery from a backup keeps the later commands of a node or gateway next to the genesis", async (t) => {
+  const site = await openSite(t, [{}]);
+  const [node, results, genesis] = [at(site, "node0"), at(site, "gateway/data"), at(site, "genesis.json")];
+  await post(site, "2016-01-01");
+  const backup = await backUp(site);
+  await startGateway(site);
+  const { index } = await post(site, "2016-02-01");
+  t.true(await hasAll(site));
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+  const reached = async (): Promise<number> =>
+    Number(/continues after index (\d+)/.exec((await recover(site, backup, "--genesis", genesis)).stdout)?.[1]);
+
+  renameSync(results, `${results}.away`);
+  t.true((await reached()) >= index, "the node has it");
+  using store = new DatabaseSync(join(node, "data/ledger.sqlite"));
+  store.prepare("DELETE FROM certificate WHERE commit_index >= ?").run(index);
+  store.close();
+  const incomplete = await runJunoHere(["backup", node, join(site.root, "short.sqlite")]);
+  t.is(incomplete.code, 1);
+  t.regex(incomplete.stderr, /the backup is incomplete|has no committed entries/);
+
+  rmSync(node, { recursive: true });
+  t.true((await reached()) < index, "nobody has it");
+  renameSync(`${results}.away`, results);
+  t.true((await reached()) >= index, "the gateway has it");
+  startNode(site);
+  await startGateway(site);
+  t.true(await hasAll(site));
 });
 
 test.serial("a gateway stops at a fork and keeps its copy, from which the cluster can be recovered", async (t) => {

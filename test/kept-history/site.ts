@@ -170,9 +170,13 @@ export async function backUp(site: Site): Promise<string> {
 }
 
 /** The site goes on with the successor, whose node is not started. */
-export async function recover(site: Site, ...sources: readonly string[]): Promise<Ended> {
+export function recover(site: Site, ...sources: readonly string[]): Promise<Ended> {
+  return recoverWith(0, site, ...sources);
+}
+
+export async function recoverWith(code: number, site: Site, ...sources: readonly string[]): Promise<Ended> {
   const dir = join(mkdtempSync(join(site.root, "successor-")), "cluster");
-  const ended = await juno(0, "recover", ...sources, "--dir", dir, "-n", "1", "--base-port", "0", "--threads", "1");
+  const ended = await juno(code, "recover", ...sources, "--dir", dir, "-n", "1", "--base-port", "0", "--threads", "1");
   site.cluster = clusterOf(accepted(findCluster(dir)));
   return ended;
 }
@@ -234,11 +238,9 @@ export async function receipts(site: Site, url: string | undefined = site.gatewa
     });
     if (status === 410) continue;
     assert.equal(status, 200, receipt.detail);
-    const { isResultProved, call, text, changes, time } = accepted(
-      checkReceipt(JSON.parse(readFileSync(genesis, "utf8")), receipt),
-    );
+    const { call, text, changes, time } = accepted(checkReceipt(JSON.parse(readFileSync(genesis, "utf8")), receipt));
     assert.ok(text.includes(`"${ref}"`), text);
-    remember(site, `receipt ${ref}`, isResultProved ? { call, text, changes, time } : undefined);
+    remember(site, `receipt ${ref}`, { call, text, changes, time });
     found.push(ref);
   }
   return found;

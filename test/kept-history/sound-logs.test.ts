@@ -48,13 +48,13 @@ function soundOf(files: readonly string[], scratch: string) {
   return { entries: plainEntries(segments), forks };
 }
 
-test("an entry is found if it and all entries up to a certificate are sound in some file", (t) => {
+test("an entry is found if it and all entries up to a certificate are sound in some file", async (t) => {
   const folder = folderFor(t);
   const rows = rowsOf(rowsMax, 20);
   const stores = rows.map((_, end) => writeStore(join(folder, `${end}.sqlite`), rows.slice(0, end + 1)));
   const forged = writeStore(join(folder, "forged.sqlite"), rowsOf(rowsMax + 1, 21), [0, 1]);
   const copy = fc.record({ end: fc.nat(rowsMax - 1), damaged: fc.array(fc.nat(rowsMax - 1), { maxLength: 3 }) });
-  for (const copies of fc.sample(fc.array(copy, { minLength: 1, maxLength: 3 }), seededRuns(25))) {
+  for (const copies of await fc.sample(fc.array(copy, { minLength: 1, maxLength: 3 }), seededRuns(25))) {
     const files = copies.map(({ end, damaged }, i) => {
       const file = join(folder, `copy${i}.sqlite`);
       copyFileSync(stores[end] ?? "", file);

@@ -1,5 +1,5 @@
 /** Archives are read like the store, and one that cannot be read counts as missing. */
-import { copyFileSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test, { type ExecutionContext } from "ava";
@@ -19,6 +19,7 @@ function archived(t: ExecutionContext) {
   const append = segment(1, cluster, 10);
   opened.write([{ append, commit: certificate("commit", 1, 10, headOf(append)) }]);
   const file = archiveLog(store, cluster, 10 as LogIndex, { folder })?.file ?? "";
+  t.is(statSync(file).mode & 0o777, 0o600);
   const log = openLogReader(store, cluster);
   const stored = log.read(1 as LogIndex, 100, 1e6);
   log.close();

@@ -26,7 +26,7 @@ test("a store goes on after a snapshot of entries that it never had", (t) => {
   const file = join(folderFor(t), "store");
   const store = opened(file, { create: true });
   store.write([{ term: 3 as Term, append: segment(1, cluster, 5, 2) }]);
-  t.is(formatOf(file), "1", "version 0.1 can still use it");
+  t.is(formatOf(file), "1");
   const base = { index: at(10), hash: headOf(a) };
   store.write([{ base }]);
   t.is(formatOf(file), "2");

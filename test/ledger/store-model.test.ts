@@ -126,10 +126,10 @@ function joined(segments: readonly Segment[]): Segment {
   return { first: segments[0]?.first ?? (0 as LogIndex), entries: gather(segments.flatMap(rowsOf), own), hashes };
 }
 
-test("after any appends, truncations, commits and promises a store returns the latest state", (t) => {
+test("after any appends, truncations, commits and promises a store returns the latest state", async (t) => {
   const folder = folderFor(t);
   let runs = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 12 }), (groups) => {
       const file = join(folder, `store${runs++}`);
       const model = new Model();

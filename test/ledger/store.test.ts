@@ -196,7 +196,7 @@ test("chunks for a node that catches up end at kept certificates, of which there
 /** How a store's history from index 1 on comes to a node that asks again and again. */
 function answersOf(store: Store): { entries: number; bytes: number; end: number; certificate: number }[] {
   const answers = [];
-  for (let from = 1; from <= store.commitIndex; ) {
+  for (let from = 1; from <= store.commitIndex;) {
     const chunk = store.committedChunk(at(from), 1024);
     if (chunk === undefined) throw new Error(`no answer from ${from}`);
     const entries = chunk.segments.reduce((sum, one) => sum + one.entries.count, 0);
@@ -227,7 +227,7 @@ test("a certificate for more entries than a frame holds is sent with each part",
       [9080, 9080],
       [9130, 9130],
     ],
-    "whole where a frame has room, as nodes of version 0.1 need it",
+    "whole where a frame has room",
   );
   t.true(answers.every(({ entries, bytes }) => entries <= commandsPerMessageMax && bytes <= entriesBytesMax));
   store.close();

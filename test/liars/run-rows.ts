@@ -37,7 +37,7 @@ async function traceOne(): Promise<void> {
 }
 
 async function runAll(): Promise<void> {
-  const progress = createProgress(process.stderr, "rows", process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, "rows");
   let schedules = 0;
   let done = 0;
   let untoldCount = 0;

@@ -1,6 +1,8 @@
 /**
  * Loaded into each process and thread by `./scripts/test.sh --other-machine`. To Node.js programs, the machine then has 16 processors, no
  * /proc or /sys, and 127.0.0.1 as its only IPv4 loopback address, like a large Mac.
+ *
+ * Linux's list of sockets stays, since gateways without a token need it. test/e2e/any-system.test.ts covers the token of other systems.
  */
 const fs = require("node:fs");
 const net = require("node:net");
@@ -11,7 +13,8 @@ const [processor] = os.cpus();
 os.availableParallelism = () => processors;
 os.cpus = () => Array(processors).fill(processor);
 
-const hidden = (path) => (typeof path === "string" && /^\/(proc|sys)(\/|$)/.test(path) ? `/missing${path}` : path);
+const hidden = (path) =>
+  typeof path === "string" && /^\/(proc(?!\/self\/net\/tcp)|sys)(\/|$)/.test(path) ? `/missing${path}` : path;
 for (const verb of "access exists lstat open opendir readdir readFile readlink stat writeFile".split(" ")) {
   for (const [owner, name] of [
     [fs, verb],

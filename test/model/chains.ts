@@ -7,7 +7,7 @@ import { entriesOf, extend, hex, type Known } from "./world.ts";
 /** The entries of a chain that leads from one hash to another; undefined where none is known, or there are none. */
 export function entriesBetween(known: Known, from: Digest, to: Digest): Entries | undefined {
   const steps: { term: Term; command: number }[] = [];
-  for (let at = hex(to); at !== hex(from); ) {
+  for (let at = hex(to); at !== hex(from);) {
     const entry = known.get(at);
     if (entry === undefined) return undefined;
     steps.unshift(entry);

@@ -1,5 +1,5 @@
 /**
- * A small model of changes of the configuration (docs/internals/reconfiguration.md). Each configuration has three
+ * A small model of changes of the configuration (docs/internals/catching-up.md, Changes of the configuration). Each configuration has three
  * honest validators and a liar, which leads any term and signs anything. A node in several configurations has a seat in each.
  * Seats move independently, so the model covers equal, overlapping and separate sets of validators.
  *

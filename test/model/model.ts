@@ -59,7 +59,7 @@ for (const { name, about, bounds, goals, moreGoals } of configurations.filter((o
   one.name.includes(values.only),
 )) {
   process.stdout.write(`${name}: ${about}\n`);
-  const progress = createProgress(process.stderr, "worlds", process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, "worlds");
   const started = performance.now();
   const found = explore({
     bounds,

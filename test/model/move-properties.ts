@@ -18,8 +18,6 @@ export function flawOfMessage(message: Outgoing, durable: Durable): string | und
       if (body.value.term !== durable.term) return flaw("another term is on the disk");
       return isLocked(durable, body.value) ? undefined : flaw("the lock is not on the disk");
     case "requestVote":
-      // This RV only shows an older peer the term (older-peers.ts). Its sender has not voted for itself, and does not stand.
-      if (message.to !== "others" && body.value.lock === undefined) return undefined;
       return isVote(durable, body.value) ? undefined : flaw("its own vote is not on the disk");
     case "requestVoteResponse": {
       const { granted, voterLock } = body.value;

@@ -223,7 +223,7 @@ export function exploreAll(rule: Rule, bounds: Bounds): { worlds: number; fork: 
 export function wander(rule: Rule, bounds: Bounds, random: Random, walks: number): string[] | undefined {
   for (let walk = 0; walk < walks; walk++) {
     const path: string[] = [];
-    for (let world = firstWorld; ; ) {
+    for (let world = firstWorld; ;) {
       const moves = movesOf(world, rule, bounds);
       const move = moves[random.between(0, moves.length - 1)];
       if (move === undefined) break;

@@ -119,7 +119,7 @@ function endOf(segments: readonly Segment[]): string {
 
 /** Whether the chain that ends in `end` has `hash` at `index`. */
 function goesThrough(known: Known, end: string, index: number, hash: string): boolean {
-  for (let at: string | undefined = end; at !== undefined; ) {
+  for (let at: string | undefined = end; at !== undefined;) {
     if (at === hash) return true;
     const entry = known.get(at);
     if (entry === undefined || entry.index <= index) return false;

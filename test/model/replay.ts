@@ -35,9 +35,9 @@ export function shorten(bounds: Bounds, lines: readonly string[]): readonly stri
   let best = whole.played;
   if (whole.flaw === undefined) return best;
   const name = nameOf(whole.flaw);
-  for (let size = Math.ceil(best.length / 2); size >= 1; ) {
+  for (let size = Math.ceil(best.length / 2); size >= 1;) {
     let isShorter = false;
-    for (let at = 0; at < best.length; ) {
+    for (let at = 0; at < best.length;) {
       const { flaw, played } = replay(bounds, best.toSpliced(at, size));
       if (flaw !== undefined && nameOf(flaw) === name) {
         best = played;

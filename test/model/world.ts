@@ -216,8 +216,7 @@ export function calm(core: State): State {
   core.tick = due ? 10 : 0;
   core.enteredTick = due ? twoTurnsAgo(core) : 0;
   core.deadlineTick = Number.MAX_SAFE_INTEGER;
-  core.backoff = 0;
-  core.failedTerms = 0;
+  core.stall = undefined;
   // A node that others ask may have been without progress for long.
   core.restartedTick = -core.config.electionTimeoutTicksMin;
   core.isAfterHandOver = false;
@@ -250,7 +249,11 @@ export function calm(core: State): State {
     role.followers.clear();
     role.passing.clear();
   }
-  if (role.kind === "follower") role.accepted = [];
+  if (role.kind === "follower") {
+    role.accepted = [];
+    // The model delivers AEs in every order, so keeping an early one adds no behaviour.
+    role.early = [];
+  }
   return core;
 }
 

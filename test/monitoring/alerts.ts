@@ -63,7 +63,12 @@ export async function expectAlerts(
   names: readonly string[],
   { seconds = 15, among = "" }: Options = {},
 ): Promise<void> {
-  if (!isInPath("promtool")) return t.log("the check of alerts is skipped: there is no promtool");
+  if (!isInPath("promtool")) {
+    t.log("the check of alerts is skipped: there is no promtool");
+    // The other checks of some tests are waits that throw, which ava does not count as assertions.
+    t.pass();
+    return;
+  }
   const input = [...new Set(scrapes.flatMap((values) => [...values.keys()]))].map((series) => ({
     series,
     values: scrapes.map((values) => values.get(series) ?? "stale").join(" "),

@@ -23,10 +23,14 @@ import { type Scrape, scrape } from "./alerts.ts";
 export type WatchedCluster = TestCluster & { readonly urls: readonly string[] };
 
 /** No node runs yet. */
-export async function watchedCluster(t: ExecutionContext, nodes: number): Promise<WatchedCluster> {
+export async function watchedCluster(
+  t: ExecutionContext,
+  nodes: number,
+  rules: number = newestRules,
+): Promise<WatchedCluster> {
   const dir = temporaryFolder(t);
   const members = { nodes, clients: 2, admins: 1, gateway: true };
-  accepted(await initCluster({ dir, ...members, rules: newestRules, basePort: 0, threads: 1 }));
+  accepted(await initCluster({ dir, ...members, rules, basePort: 0, threads: 1 }));
   const cluster = clusterIn(t, dir);
   return { ...cluster, urls: cluster.layout.nodes.map((_, node) => httpOf(cluster, node)) };
 }

@@ -43,7 +43,7 @@ else process.on("message", (place) => void work(Number(place)));
 
 /** Hands out one mutant after the other to a process for each core. */
 async function lead(): Promise<void> {
-  const progress = createProgress(process.stderr, "mutants", process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, "mutants");
   const results: Hunted[] = [];
   let next = 0;
   const runWorker = async (): Promise<void> => {

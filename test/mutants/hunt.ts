@@ -83,6 +83,9 @@ const sizes = {
   checkpointEvery: 0,
   sourceLie: "",
   brokenLinks: "none",
+  burstEveryMs: 0,
+  // Most liars change AEs, which they would not see.
+  inParts: false,
 } as const;
 
 /** Most clusters are small, since a quorum of few is easily fooled. */

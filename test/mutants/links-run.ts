@@ -5,7 +5,7 @@ import { idealCrypto } from "../sim/crypto.ts";
 import { breakLinks, flawOf } from "../sim/link-outage.ts";
 import { bothWays, starAround } from "../sim/link-sets.ts";
 
-const files = ["pings.txt", "older-peers.txt", "broken-links.txt"];
+const files = ["pings.txt", "lost-proof.txt", "broken-links.txt"];
 
 type Failure = { readonly invariant: string; readonly message: string };
 

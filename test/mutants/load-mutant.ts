@@ -12,6 +12,7 @@ import type * as BusyRun from "./busy-run.ts";
 import { allMutants } from "./catalogue/all.ts";
 import type * as LinksRun from "./links-run.ts";
 import { type Mutant, mutated } from "./mutant.ts";
+import type * as PartsRun from "./parts-run.ts";
 import type * as StoreRun from "./store-run.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -66,6 +67,7 @@ export async function simulatorWith(mutant: Mutant): Promise<Simulate> {
 /** The mutant's fixed run, which returns what breaks; undefined if nothing does. */
 export async function fixedRunWith(mutant: Mutant): Promise<(typeof StoreRun)["runStore"]> {
   if (mutant.run === "busy") return (await importWith<typeof BusyRun>(mutant, "test/mutants/busy-run.ts")).runBusy;
+  if (mutant.run === "parts") return (await importWith<typeof PartsRun>(mutant, "test/mutants/parts-run.ts")).runParts;
   if (mutant.run === "links" || mutant.run === "scenarios") {
     const { runLinks, runScenarios } = await importWith<typeof LinksRun>(mutant, "test/mutants/links-run.ts");
     return mutant.run === "links" ? runLinks : runScenarios;

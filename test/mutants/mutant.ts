@@ -17,10 +17,10 @@ export type Mutant = {
   /** The run is that row's own among four nodes, and the row's expectation counts like an invariant. */
   readonly observes?: true;
   /**
-   * One fixed run has to notice instead of the seeded ones: of a real store, a busy cluster or broken links (the files `*-run.ts`).
+   * One fixed run has to notice instead of the seeded ones: of a real store, a busy cluster, broken links or parts (the files `*-run.ts`).
    * With "scenarios", the scenarios of links-run.ts have to notice without its simulated clusters.
    */
-  readonly run?: "store" | "busy" | "links" | "scenarios";
+  readonly run?: "store" | "busy" | "links" | "scenarios" | "parts";
   /** Signatures have a second form, and liars make use of it. */
   readonly malleable?: true;
 };

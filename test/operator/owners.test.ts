@@ -1,5 +1,5 @@
 /** Root runs verbs next to a node and a gateway that have users of their own, as with `juno export systemd`. */
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -15,6 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import ava, { type ExecutionContext } from "ava";
 import { writeHistory } from "../../cli/repl/history-file.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
@@ -131,7 +132,6 @@ test("the owner of a member's folder owns all that root's verbs write there, and
   await byRoot[1].says(/"url"/);
   await Promise.all(byRoot.map(({ stop }) => stop()));
   checkOwners("start and gateway");
-  await asRoot("gateway", "downgrade", ...gatewayConfig);
 });
 
 test("the owner of a cluster's folder owns the version of an application that root adds", async (t) => {
@@ -216,4 +216,40 @@ test("a node and a gateway that cannot read their new keys name the owner, and t
   const again = serve(nodeUser, "start", "node0");
   t.deepEqual(await again.ended, [2, null]);
   await again.says(blame("node0"));
+});
+
+test("only a gateway's own user and root use it without a token, and only its owner reads a backup", async (t) => {
+  const { root, dir, at, serve } = await siteOf(t);
+  serve(nodeUser, "start", "node0");
+  const [, url] = await serve(gatewayUser, "gateway", "gateway").says(/"url":"(.*?)"/);
+  await untilCreated(url, "First");
+  const statusesOf = async (user: number, base: string, ...paths: string[]): Promise<string> => {
+    const script = `for (const path of ${JSON.stringify(paths)}) {
+      const sent = path === "/v1/commands" ? { method: "POST", body: "CreateAccount Of${user}" } : {};
+      process.stdout.write((await fetch("${base}" + path, sent)).status + " ");
+    }`;
+    return (await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], as(user))).stdout;
+  };
+  const paths = ["/v1/commands", "/v1/accounts", "/v1/entries", "/livez"];
+  for (const user of [gatewayUser, 0]) t.is(await statusesOf(user, url, ...paths), "200 200 200 200 ");
+  for (const user of [nodeUser, 65_534]) t.is(await statusesOf(user, url, ...paths), "401 401 401 200 ");
+  t.deepEqual(
+    (await askAt(`${url}/v1/accounts`)).accounts.map(({ name }) => name),
+    ["First", "Of0", `Of${gatewayUser}`],
+  );
+
+  const [backup, mirror] = [join(root, "monday.sqlite"), join(root, "mirror.sqlite")];
+  const before = process.umask(0o022);
+  t.teardown(() => void process.umask(before));
+  t.like(await runJunoHere(["backup", "node0", backup, "--dir", dir]), { code: 0 });
+  t.like(await runJunoHere(["mirror", mirror, "--once", "--dir", dir]), { code: 0 });
+  for (const file of [backup, mirror]) t.is(lstatSync(file).mode & 0o777, 0o600);
+
+  const words = ["gateway", "offline", backup, "--genesis", at("genesis.json"), "--port", "0"];
+  const offline = spawn(process.execPath, [junoEntry, ...words], { stdio: ["ignore", "pipe", "ignore"] });
+  const ended = once(offline, "close");
+  t.teardown(() => offline.kill() && ended);
+  const offlineUrl = String(await once(offline.stdout, "data")).trim();
+  t.is(await statusesOf(0, offlineUrl, "/v1/accounts"), "200 ");
+  t.is(await statusesOf(nodeUser, offlineUrl, "/v1/accounts"), "401 ");
 });

@@ -19,7 +19,7 @@ export function planLegs(seed: number): Leg[] {
     (task): Step => ({ task, down: random.pick(["nobody", "node", "gateway"] as const) }),
   );
   const legs: Leg[] = [];
-  for (let first = 0; first < steps.length - 1; ) {
+  for (let first = 0; first < steps.length - 1;) {
     const leg = steps.slice(first, first + stepsMax);
     while (sizesOf(leg).greatest > validatorsMax) leg.pop();
     const turn = seed + legs.length;

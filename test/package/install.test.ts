@@ -52,8 +52,8 @@ const lacksLoader = "#!/no/such/loader";
 const working = `#!/bin/sh\nexec "${process.execPath}" "$@"`;
 const tooOld = "#!/bin/sh\nexit 1";
 
-/** An installed checkout, with these programs as its pinned Node.js, the machine's own, and the one that npm would download. */
-function withNodes(t: ExecutionContext, nodes: Record<"pinned" | "own" | "downloaded", string>) {
+/** An installed checkout, with these programs as its pinned Node.js and as the machine's own. */
+function withNodes(t: ExecutionContext, nodes: Record<"pinned" | "own", string>) {
   const { folder, run } = checkout(t, "");
   const write = (file: string, text: string) => {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
@@ -62,43 +62,39 @@ function withNodes(t: ExecutionContext, nodes: Record<"pinned" | "own" | "downlo
   copyFileSync(join(folder, "package-lock.json"), join(folder, "node_modules/.juno-installed"));
   write("node_modules/node/bin/node", nodes.pinned);
   write("bin/node", nodes.own);
-  write("download/node/bin/node", nodes.downloaded);
-  write("bin/npm", '#!/bin/sh\nmv download "$3/node_modules"');
   const link = join(folder, "node_modules/.bin/node");
   symlinkSync("../node/bin/node", link);
   return { run, write, version: () => spawnSync(link, ["--version"], { encoding: "utf8" }).stdout.trim() };
 }
 
-for (const [name, own, downloaded] of [
-  ["the machine's Node.js", working, lacksLoader],
-  ["a downloaded Node.js", tooOld, working],
-] as const) {
-  test(`${name} runs Juno until libatomic is installed, and one line says so`, (t) => {
-    const { run, write, version } = withNodes(t, { pinned: lacksLibrary, own, downloaded });
-    for (const { status, stderr } of [run(), run()]) {
-      t.is(status, 0);
-      t.regex(
-        stderr,
-        new RegExp(`^Using Node.js ${process.version}, .*\\(${loaderError}\\).* install libatomic1 .*\n$`),
-      );
-    }
-    t.is(version(), process.version);
-    write("node_modules/node/bin/node", "#!/bin/sh\necho pinned");
-    t.like(run(), { status: 0, stderr: "" });
-    t.is(version(), "pinned");
-  });
-}
+test("the machine's Node.js runs Juno until libatomic is installed, and one line says so", (t) => {
+  const { run, write, version } = withNodes(t, { pinned: lacksLibrary, own: working });
+  for (const { status, stderr } of [run(), run()]) {
+    t.is(status, 0);
+    t.regex(stderr, new RegExp(`^Using Node.js ${process.version}, .*\\(${loaderError}\\).* install libatomic1 .*\n$`));
+  }
+  t.is(version(), process.version);
+  write("node_modules/node/bin/node", "#!/bin/sh\necho pinned");
+  t.like(run(), { status: 0, stderr: "" });
+  t.is(version(), "pinned");
+});
+
+test("without libatomic and a new enough Node.js, the script says what to install", (t) => {
+  const { status, stderr } = withNodes(t, { pinned: lacksLibrary, own: tooOld }).run();
+  t.is(status, 1);
+  t.regex(stderr, /install libatomic1 .* your system's own Node.js, from version 26 on/);
+});
 
 for (const [own, isTaken] of [
-  ["24.4.0", false],
-  ["24.6.9", false],
-  ["24.7.0", true],
-  ["25.0.0", true],
+  ["24.24.0", false],
+  ["25.9.0", false],
+  ["26.0.0", true],
+  ["27.0.0", true],
 ] as const) {
   test(`the machine's Node.js ${own} is ${isTaken ? "" : "not "}new enough for a checkout`, (t) => {
     const pretends = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${own}'})`;
     const program = `#!/bin/sh\nexec "${process.execPath}" --import "${pretends}" "$@"`;
-    const { run } = withNodes(t, { pinned: lacksLibrary, own: program, downloaded: lacksLoader });
+    const { run } = withNodes(t, { pinned: lacksLibrary, own: program });
     t.is(run().status, isTaken ? 0 : 1);
   });
 }
@@ -115,7 +111,7 @@ test("npm pack in a fresh clone says what to run first", (t) => {
 });
 
 test("where no Node.js runs, the script shows the system's error, and guesses no cause", (t) => {
-  const { status, stderr } = withNodes(t, { pinned: lacksLoader, own: tooOld, downloaded: lacksLoader }).run();
+  const { status, stderr } = withNodes(t, { pinned: lacksLoader, own: tooOld }).run();
   t.is(status, 1);
   t.regex(stderr, /bin\/node: .*\nThe pinned Node.js cannot run on this system/);
   t.notRegex(stderr, /libatomic|registry|rebuild/);

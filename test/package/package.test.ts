@@ -50,8 +50,6 @@ const env = {
   ...mostlyIdle,
   // With this folder, the package runs on another version of Node than the test.
   PATH: [process.env.PACKAGE_NODE_BIN, PATH].filter(Boolean).join(":"),
-  // Node 24.4 itself warns that its SQLite module is experimental.
-  ...(process.env.PACKAGE_NODE_BIN && { NODE_OPTIONS: "--disable-warning=ExperimentalWarning" }),
   TMPDIR,
   TEST_OWNER,
   HOME: folder,
@@ -63,7 +61,7 @@ const reader: Reader = {
   env,
   running: [],
   adapt: (command) =>
-    command.replace(/juno up$/, "$& --base-port 0").replace("npx juno", `node "${own}/dist/client/juno.js"`),
+    command.replace(/juno up$/, "$& --base-port 0").replace("npx juno", `node "${own}/dist/cli/juno.js"`),
 };
 let browser: Browser | undefined;
 
@@ -130,9 +128,9 @@ test.serial("has no dead link, no script, and the licences of what it bundles", 
     [],
   );
   t.is(JSON.parse(read("package.json")).scripts, undefined);
-  for (const name of ["@bufbuild/protobuf", "preact", "uplot"])
+  for (const name of ["@bufbuild/protobuf", "eventsource-parser", "preact", "uplot"])
     t.regex(read("dist/browser/console.js"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
-  for (const name of ["@noble/hashes", "pino", "piscina"])
+  for (const name of ["@noble/hashes", "@scure/base", "pino", "piscina"])
     t.regex(read("dist/bundles/LICENSES.txt"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
   t.regex(read("dist/browser/sdk.js"), /Copyright 2008 Google/);
   for (const file of readdirSync(join(own, "dist/sdk")).filter((name) => name.endsWith(".d.ts")))
@@ -264,7 +262,7 @@ withBrowser("sells to a browser's own key, with a receipt that is checked offlin
 withNginx("serves the console behind nginx, with TLS and a token, under a path", async (t) => {
   const ledger = openLedger(env.GATEWAY);
   const seller = principalOf((await ledger.genesis()).clients.at(-1)?.publicKey ?? "");
-  t.is((await ledger.entries(1))[0]?.command, "rules 6");
+  t.is((await ledger.entries(1))[0]?.command, "rules 7");
   for (let i = 0; i < 20; i++)
     await ledger.send({
       module: "shop",
@@ -346,7 +344,9 @@ test.serial("walks through a private deal", async (t) => {
   const trader: Reader = { ...reader, running: [], adapt: (command) => reader.adapt(withPorts(command)) };
   t.teardown(async () => void (await stopAll(trader)));
   // The shop's cluster has std/money already.
-  await follow(t, trader, blocksOf(page, "console"), () => answers(`http://127.0.0.1:${ports[0]}/readyz`));
+  const headings = ["Two gateways", "A deal", "Disclosure", "Erasure", "From a program"];
+  const steps = headings.flatMap((heading) => blocksOf(page, "console", heading));
+  await follow(t, trader, steps, () => answers(`http://127.0.0.1:${ports[0]}/readyz`));
   t.is(readFileSync(join(reader.folder, "shown/1.1-terms.txt"), "utf8"), "Delivery within ten days.\n");
   t.is(readFileSync(join(reader.folder, "received.txt"), "utf8"), "Delivery within ten days.\n");
   const right = readFileSync(join(reader.folder, "sell.ts"), "utf8");
@@ -416,7 +416,14 @@ test.serial("runs the README's contract", async (t) => {
 
 test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
   const accountant = newcomer(t, "accountant");
-  const [start = "", ...rest] = blocksOf(join(own, "docs/books.md"), "console");
+  const [start = "", ...rest] = [
+    "Start a cluster",
+    "Import postings",
+    "Print balances and a statement",
+    "See a year's profit, and export the book",
+    "Correct a posting, and close a month",
+    "Give an auditor a receipt",
+  ].flatMap((heading) => blocksOf(join(own, "docs/books.md"), "console", heading));
   await follow(t, accountant, [start]);
   const logs = ["up.log", "gateway/gateway.log", ...[0, 1, 2, 3].map((n) => `node${n}/node.log`)];
   for (const log of logs)
@@ -454,8 +461,8 @@ async function cachedFiles(url: string): Promise<string[]> {
 }
 
 test("says in one line which Node.js it needs", (t) => {
-  t.is(tooOldNode("20.19.0"), "Juno needs Node.js 24.4 or newer; this is 20.19.0");
-  t.is(tooOldNode("24.3.0"), "Juno needs Node.js 24.4 or newer; this is 24.3.0");
-  t.is(tooOldNode("24.4.0"), undefined);
-  t.is(tooOldNode("26.10.0"), undefined);
+  t.is(tooOldNode("20.19.0"), "Juno needs Node.js 26 or newer; this is 20.19.0");
+  t.is(tooOldNode("25.9.0"), "Juno needs Node.js 26 or newer; this is 25.9.0");
+  t.is(tooOldNode("26.0.0"), undefined);
+  t.is(tooOldNode("100.0.0"), undefined);
 });

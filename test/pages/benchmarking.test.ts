@@ -15,6 +15,8 @@ const small = "--quick --commands 64 --runs 1";
 const audited = `${small} --keys 2 --accounts 10 --audit`;
 const section = (heading: string) => blocksOf("docs/benchmarking.md", "console", heading);
 const [batchLimit = "", clusterSize = ""] = section("Settings and sweeps");
+const [sizes = "", curves = ""] = section("Cluster size");
+const [liar = "", rates = ""] = section("Faulty members");
 const cores = fromReadme("bench cores");
 const reader = newReader();
 
@@ -56,10 +58,11 @@ test.serial("a launch in shared processes", async (t) => {
 test.serial("throughput by cluster size", async (t) => {
   const block = fromReadme("bench throughput").replace("4,8,16,32,64", "4").replace(" --seconds 5 --runs 1", "");
   t.is((await seriesOf(t, block, small, "grown", "throughput")).length, 2);
+  t.is((await seriesOf(t, sizes.replace("4,8,16", "1"), small, "alone", "throughput")).length, 2);
 });
 
 test.serial("latency against throughput, by cluster size", async (t) => {
-  const block = section("Cluster size").join("").replace("4,8,16", "1,4");
+  const block = curves.replace("4,8,16", "1,4");
   const flags = "--quick --rates 20 --seconds 1 --warm-up 0 --runs 1";
   const series = await seriesOf(t, block, flags, "curves", "latency");
   t.deepEqual(new Set(series.map((name) => /nodes=\d/.exec(name)?.[0])), new Set(["nodes=1", "nodes=4"]));
@@ -118,11 +121,9 @@ test.serial("two runs of an application, drawn and compared", async (t) => {
 });
 
 test.serial("a lying leader, and the rates under two faults", async (t) => {
-  const [liar = ""] = section("Faulty members");
   t.deepEqual(await seriesOf(t, liar, "--quick --rate 50", "liar", "time until the leader was replaced"), [
     "equivocate",
   ]);
-  const [rates = ""] = section("Rates under faults");
   t.deepEqual(await seriesOf(t, rates, "--quick", "shares", "share of the rate"), ["freeze", "noisy-client"]);
 });
 

@@ -1,5 +1,5 @@
 /**
- * Follows the pages for clients and the references of books and HTTP, with the shop's cluster. test/package/package.test.ts follows the
+ * Follows the pages for clients and the later sections on books, with the shop's cluster. test/package/package.test.ts follows the
  * pages that begin with an empty folder.
  */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -83,7 +83,7 @@ needing("curl")("HTTP: sends, repeats, reads and follows (needs curl)", async (t
   for (const heading of ["Send a command", "Learn its result", "Learn its result", "Read the state"])
     await follow(t, reader, blocks("clients/http", heading));
   await untilPrinted(t, command("clients/http", "Follow the log"), /^data: .*"CreateAccount Ann"/m);
-  await follow(t, reader, blocks("reference/http"));
+  await follow(t, reader, blocks("clients/http", "Routes of the original Juno"));
 });
 
 needing("python3")("HTTP: the programs in Python (needs python3)", async (t) => {
@@ -120,7 +120,7 @@ const payment = {
 };
 
 test.serial("values: issues money to a name, which pays with the JSON of the page on HTTP", async (t) => {
-  await follow(t, reader, blocks("clients/values"));
+  await follow(t, reader, blocks("clients/javascript", "Names"));
   const body = program("clients/http", "Call a contract", "json")
     .replaceAll("USD", JSON.stringify(payment.u))
     .replaceAll("ANN", JSON.stringify(payment.to))
@@ -155,20 +155,20 @@ const [{ u, from, to }, payments] = [call.args, [call.args]];`;
 });
 
 needing("curl")("reading: selects rows and entries (needs curl)", async (t) => {
-  const { rows } = JSON.parse(await run(reader, command("clients/reading", "Tables")));
-  t.like(rows, [{ value: JSON.parse(program("clients/reading", "Tables", "json")).rows[0].value }]);
-  t.regex(await run(reader, command("clients/reading", "Times")), /CreateAccount Ann/);
+  const { rows } = JSON.parse(await run(reader, command("clients/http", "Tables")));
+  t.like(rows, [{ value: JSON.parse(program("clients/http", "Tables", "json")).rows[0].value }]);
+  t.regex(await run(reader, command("clients/http", "Times")), /CreateAccount Ann/);
 });
 
 test.serial("reading: exports CSV", async (t) => {
-  await follow(t, reader, blocks("clients/reading", "CSV"));
+  await follow(t, reader, blocks("clients/http", "CSV"));
   t.regex(read(reader, "orders.csv"), /,Tea,4,.*Paid/);
   t.regex(read(reader, "march.csv"), /buy.*Tea/);
   t.notRegex(read(reader, "march.csv"), /CreateAccount/);
 });
 
 needing("sqlite3")("reading: sums a column of the mirror (needs sqlite3)", async (t) => {
-  await follow(t, reader, blocks("clients/reading", "SQL"));
+  await follow(t, reader, blocks("clients/http", "SQL"));
 });
 
 test.serial("changes the shop's contract", async (t) => {
@@ -185,7 +185,7 @@ async function balances(): Promise<string> {
 }
 
 test.serial("books: checks a bank's export, imports a FEC, and undoes an import", async (t) => {
-  const page = "reference/books-import";
+  const page = "books";
   await ask(reader, "books", "open", "trade", "--currency", "EUR");
   save("bank.csv", "Date,Description,Amount\n2026-01-05,Rent,-850.00\n");
   t.regex(await run(reader, command(page, "A bank's export")), /^Unsorted .* 850\.00.*Nothing was sent/ms);
@@ -206,7 +206,7 @@ test.serial("books: checks a bank's export, imports a FEC, and undoes an import"
 
 test.serial("books: gives an account to another member, with both signatures", async (t) => {
   actual.set("juno contract sign south.json", "$& && $& --client 1");
-  await follow(t, reader, blocks("reference/books"));
+  await follow(t, reader, blocks("books", "Shared books"));
   t.regex(await balances(), /^South,/m);
   t.regex(await ask(reader, "books", "post", "trade", "1", "South=-5", "Till=5", "--day", "2026-03-01"), /NotOwner/);
 });

@@ -9,11 +9,8 @@ const read = (file: string) => readFileSync(join(root, file), "utf8");
 /** A test runs all `console` blocks of these pages. For any other page, it has to name the block's heading. */
 const followedWhole = [
   "README.md",
-  "docs/books.md",
   "docs/getting-started.md",
-  "docs/clients/deals.md",
   "docs/clients/receipts.md",
-  "docs/clients/values.md",
   "docs/clients/state-machine.md",
 ];
 
@@ -22,8 +19,6 @@ const exceptions = {
   "README.md: Performance": "the same; test/bench/pages.test.ts compares their flags with the pictures' runs",
   "docs/clients/deals.md: Two gateways":
     "the test uses the cluster that the same `juno up` has started for another page",
-  "docs/getting-started.md: Install": "the paths are placeholders; npm-versions.test.ts fills them in",
-  "docs/operating/deals.md: In Kubernetes": "needs a Kubernetes cluster",
 };
 
 const tests = globSync(["test/**/*.test.ts", "test/upgrades/busy-upgrade.ts"], { cwd: root })

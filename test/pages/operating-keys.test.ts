@@ -35,7 +35,7 @@ test.serial("creates a cluster with TLS for several hosts", async (t) => {
 test.serial("encrypts a node's key, and starts the node", async (t) => {
   await run(admin, "juno init -n 1 --tls");
   const machine = otherMachine(admin, "genesis.json", "node0");
-  const setting = blocksOf(pathOf(page), "toml").join("").replace("vault", "echo");
+  const setting = blocksOf(pathOf(page), "toml", "Encrypted key files").join("").replace("vault", "echo");
   edit(machine, "juno-data/node0/config.toml", /^key = .*\n/m, `$&${setting}`);
   await followSection(t, machine, [page, "Encrypted key files"]);
   t.regex(read(machine, "juno-data/node0/key.pem"), /BEGIN ENCRYPTED PRIVATE KEY/);

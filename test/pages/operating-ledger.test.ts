@@ -47,7 +47,7 @@ test.serial("starts a node that answers at the addresses for monitoring", async 
 });
 
 test.serial("sets quotas", async (t) => {
-  const quotas = await followSection(t, reader, ["quotas.md", "# Quotas"], async () => {
+  const quotas = await followSection(t, reader, ["members.md", "Quotas"], async () => {
     const [first, , third] = JSON.parse(await ask(reader, "quota", "-o", "json"));
     return [first.quotaBytes, third.quotaBytes];
   });
@@ -94,7 +94,7 @@ test.serial("backs a node up, and makes a new node from the backup", async (t) =
 
 test.serial("fills the gateway's gap from files", async (t) => {
   await untilStatus(410, "/v1/entries/1234/receipt");
-  await followSection(t, reader, ["history.md", "Fill a gap from files"]);
+  await followSection(t, reader, ["storage-and-backup.md", "Fill a gap from files"]);
   t.true(await untilStatus(200, "/v1/entries/1234/receipt"));
   // The audit below needs them in their place.
   for (const file of globSync(at("archives/*/moved/*"))) renameSync(file, file.replace("/moved/", "/"));
@@ -105,7 +105,7 @@ test.serial("gives an auditor statements and receipts without a node", async (t)
   for (const file of ["monday.sqlite", "archives"]) bring(reader, auditor, file);
   bring(reader, auditor, "juno-data/genesis.json", "genesis.json");
   const url = `http://127.0.0.1:${offlinePort}`;
-  await followSection(t, auditor, ["history.md", "Statements and receipts without a node"], () =>
+  await followSection(t, auditor, ["storage-and-backup.md", "Statements and receipts without a node"], () =>
     untilAnswers(`${url}/v1/books`),
   );
   t.regex(await ask(auditor, "books", "statement", "trade", "Assets:Bank", "--gateway", url), /INV-1 .*9745\.00/);
@@ -118,13 +118,13 @@ test.serial("gives an auditor statements and receipts without a node", async (t)
 
 withTool("curl")("names a caller, and revokes it (needs curl)", async (t) => {
   const strict = { ...reader, adapt: (command: string) => reader.adapt(command.replace("curl", "curl --fail")) };
-  await followSection(t, strict, ["callers.md", "# The gateway's callers"], () => untilStatus(401, "/v1/cluster"));
+  await followSection(t, strict, ["keys-and-tls.md", "Callers"], () => untilStatus(401, "/v1/cluster"));
   const headers = { Authorization: `Bearer ${read(reader, "token").trim()}` };
   t.is((await request("/v1/commands", { method: "POST", body: "ObserveAccounts", headers })).status, 403);
   const verb = (name: string) =>
     run(
       reader,
-      `juno gateway ${inText("callers.md", name).replace("NAME", "shop")} --config juno-data/gateway/config.toml`,
+      `${inText("keys-and-tls.md", `juno gateway ${name}`).replace("NAME", "shop")} --config juno-data/gateway/config.toml`,
     );
   t.is(await verb("callers"), "shop  1000/s  read call:std/money.transfer\n");
   await verb("revoke");
@@ -156,10 +156,21 @@ for (const heading of ["A damaged or lost store", "A forked ledger"])
     });
   });
 
+test.serial("recovers from a backup and the saved folders", async (t) => {
+  const site = otherMachine(reader, "genesis.json", "node0", "admin0", "client0", "client1", "client2", "gateway");
+  for (const data of globSync(join(site.folder, "juno-data/*/data"))) rmSync(data, { recursive: true });
+  bring(reader, site, "monday.sqlite");
+  t.regex(await run(site, "juno recover monday.sqlite --dir bare"), /^warning: .* recover again with --genesis/m);
+  await followSection(t, site, ["recovery.md", "From a backup"]);
+  for (const file of ["admin0/key.pem", "client0/key.pem", "gateway/config.toml"])
+    t.true(existsSync(join(site.folder, "successor", file)), file);
+  t.regex(read(site, "successor/node0/config.toml"), /^keepEntries = 10$/m);
+});
+
 test.serial("creates a cluster for several machines, and exports files for other programs", async (t) => {
   const site = otherMachine(reader);
   await followSection(t, site, ["deploying.md", "A cluster on several machines"]);
-  t.regex(read(site, "juno-data/node3/config.toml"), /^peers = "tcp:\/\/0\.0\.0\.0:10003"/m);
+  t.regex(read(site, "juno-data/node3/config.toml"), /^peers = "tls\+tcp:\/\/0\.0\.0\.0:10003"/m);
   for (const [heading, ...files] of [
     ["systemd", "juno@.service", "juno-gateway.service", "alerts.yml", "grafana.json"],
     ["Containers", "Dockerfile"],

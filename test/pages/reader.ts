@@ -5,7 +5,7 @@
  *     test.after.always(() => dismiss(reader));
  *     await run(reader, "juno up -n 1 --detach");
  *     await untilGateway(reader);
- *     await follow(t, reader, blocksOf("docs/operating/quotas.md", "console"));
+ *     await follow(t, reader, blocksOf("docs/operating/members.md", "console", "Quotas"));
  */
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

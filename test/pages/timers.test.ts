@@ -1,14 +1,13 @@
-/** Compares docs/internals/timers.md with the code. Most of its constants are private, so their values are read from the source. */
+/** Compares the timers of docs/internals/elections.md with the code. Most of its constants are private, so their values are read from the source. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { scaledLimits } from "../../client/client.ts";
 import { nodeKeys } from "../../config/settings/node-keys.ts";
 
 /** `file` is the row's link, which a setting lacks. */
 type Row = { readonly name: string; readonly file: string | undefined; readonly listed: Timer };
 type Timer = { readonly ms: readonly number[]; readonly isScaled: boolean };
 
-const page = new URL("../../docs/internals/timers.md", import.meta.url);
+const page = new URL("../../docs/internals/elections.md", import.meta.url);
 const read = (link: string): string => readFileSync(new URL(link, page), "utf8");
 
 function parseRow(line: string): Row {
@@ -32,23 +31,12 @@ function timerOfConstant(name: string, file: string): Timer {
   if (match === null) throw new Error(`${file} does not define ${name}`);
   const [, dividend = "", divisor = "1"] = match;
   const value = Number(dividend.replaceAll("_", "")) / Number(divisor);
-  if (/Part|Timeouts/.test(name)) {
-    const timeout = timerOfSetting("electionTimeoutMs");
-    return { ...timeout, ms: [Math.round(value * Math.min(...timeout.ms))] };
-  }
-  const isOfClient = /\/(client|config)\//.test(file);
-  const isScaled = isOfClient ? scaledClientLimits().includes(name) : source.includes(`${name} * timeoutScale`);
-  return { ms: [value], isScaled };
+  const timeout = timerOfSetting("electionTimeoutMs");
+  return { ...timeout, ms: [Math.round(value * Math.min(...timeout.ms))] };
 }
 
-function scaledClientLimits(): string[] {
-  const plain = new Map(Object.entries(scaledLimits(1)));
-  return Object.entries(scaledLimits(2))
-    .filter(([name, value]) => value !== plain.get(name))
-    .map(([name]) => name);
-}
-
-const rows: readonly Row[] = read("timers.md")
+const rows: readonly Row[] = read("elections.md")
+  .replace(/^[\s\S]*^## Timers$/m, "")
   .split("\n")
   .filter((line) => line.startsWith("| ") && !line.startsWith("| name "))
   .map(parseRow);

@@ -37,9 +37,9 @@ const bytes32 = fc.oneof(
   fc.constantFrom(0x00, 0xff, 0x55, 0xaa).map((byte) => new Uint8Array(32).fill(byte)),
 );
 
-test("field: products, squares, sums and differences are those of numbers modulo p, in both lanes", (t) => {
-  fc.assert(
-    fc.property(bytes32, bytes32, bytes32, bytes32, (...numbers) => {
+test("field: products, squares, sums and differences are those of numbers modulo p, in both lanes", async (t) => {
+  await fc.assert(
+    fc.property(fc.tuple(bytes32, bytes32, bytes32, bytes32), (numbers) => {
       for (const [at, bytes] of numbers.entries()) memory.set(bytes, 32 * at);
       const [a = 0n, b = 0n, c = 0n, d = 0n] = numbers.map((bytes) => numberOf(bytes) & mask);
       wasm.fieldLaws();
@@ -73,10 +73,10 @@ test("field: exact for the largest limbs that the bounds allow", (t) => {
   }
 });
 
-test("scalars: any words modulo L, and sums of products", (t) => {
+test("scalars: any words modulo L, and sums of products", async (t) => {
   const words = fc.uint8Array({ minLength: 84, maxLength: 84 });
   const lengths = fc.constantFrom(8, 16, 21);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(words, fc.constant(new Uint8Array(84).fill(255))), lengths, (bytes, length) => {
       memory.set(bytes);
       // The sum that is added to starts with a word of room at its top.
@@ -101,9 +101,9 @@ test("scalars: any words modulo L, and sums of products", (t) => {
   }
 });
 
-test("scalars: signed digits are odd, small, far enough apart, and add up", (t) => {
+test("scalars: signed digits are odd, small, far enough apart, and add up", async (t) => {
   const kinds = fc.constantFrom([4, 4], [8, 6], [8, 8]);
-  fc.assert(
+  await fc.assert(
     fc.property(bytes32, kinds, (bytes, [words = 0, width = 0]) => {
       memory.set(bytes);
       memory[31] = (memory[31] ?? 0) & 0x1f;
@@ -139,10 +139,10 @@ test("SHA-512 is Node's, for every length over four blocks", (t) => {
   }
 });
 
-test("decoding: noble's points by ZIP-215, in each of the four lanes, and no others", (t) => {
+test("decoding: noble's points by ZIP-215, in each of the four lanes, and no others", async (t) => {
   const encodings = fc.oneof(bytes32, fc.constantFrom(...smallOrderEncodings));
-  fc.assert(
-    fc.property(encodings, encodings, encodings, encodings, (...four) => {
+  await fc.assert(
+    fc.property(fc.tuple(encodings, encodings, encodings, encodings), (four) => {
       for (const [at, bytes] of four.entries()) memory.set(bytes, 32 * at);
       const good = wasm.decodeFour(4, false);
       return four.every((bytes, at) => {
@@ -156,7 +156,7 @@ test("decoding: noble's points by ZIP-215, in each of the four lanes, and no oth
   t.pass();
 });
 
-test("hints: x or -x, reduced, gives the same point as decoding does, and no other number gives any", (t) => {
+test("hints: x or -x, reduced, gives the same point as decoding does, and no other number gives any", async (t) => {
   const encodings = fc.oneof(bytes32, fc.constantFrom(...smallOrderEncodings));
   const hints = fc.oneof(bytes32, fc.constantFrom("x", "-x", "x + p", "x + 1"));
   const hinted = fc.tuple(encodings, hints).map(([bytes, hint]) => {
@@ -165,7 +165,7 @@ test("hints: x or -x, reduced, gives the same point as decoding does, and no oth
     const numbers = { x, "-x": modulo(-x), "x + p": x + p, "x + 1": modulo(x + 1n) };
     return { bytes, point, x, hint: typeof hint === "string" ? numbers[hint] : numberOf(hint) };
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(hinted, { minLength: 1, maxLength: 4 }), (checks) => {
       for (const [at, { bytes, hint }] of checks.entries()) {
         memory.set(bytes, 32 * at);
@@ -183,12 +183,12 @@ test("hints: x or -x, reduced, gives the same point as decoding does, and no oth
   t.pass();
 });
 
-test("group: sums, differences and doubles are noble's, of equal, opposite and small-order points too", (t) => {
+test("group: sums, differences and doubles are noble's, of equal, opposite and small-order points too", async (t) => {
   const ordinary = fc.bigInt({ min: 1n, max: order - 1n }).map((scalar) => Point.BASE.multiply(scalar));
   const mixed = fc.tuple(ordinary, fc.constantFrom(...torsionPoints)).map(([point, small]) => point.add(small));
   const points = fc.oneof(ordinary, mixed, fc.constantFrom(...torsionPoints));
   const relations = fc.constantFrom("other", "equal", "opposite");
-  fc.assert(
+  await fc.assert(
     fc.property(points, points, relations, (P, other, relation) => {
       const Q = { other, equal: P, opposite: P.negate() }[relation];
       memory.set(P.toBytes());

@@ -3,7 +3,7 @@ import { Point } from "@noble/ed25519";
 import test from "ava";
 import { type Engine, type EngineName, engineNames, loadEngine } from "../../pools/engine.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
-import { checkPublicKey, generateKeyPair } from "../../pools/public-key.ts";
+import { checkPublicKey, generateKeyPair, publicKeyOf } from "../../pools/public-key.ts";
 import fc from "../properties.ts";
 import { bytesOf, encodingOf, numberOf, smallOrderEncodings, torsionPoints } from "./odd-encodings.ts";
 
@@ -186,10 +186,10 @@ test("what is not a point is invalid as A and as R", (t) => {
   }
 });
 
-test("one flipped bit in signature, message or key: all engines agree, and it is invalid", (t) => {
+test("one flipped bit in signature, message or key: all engines agree, and it is invalid", async (t) => {
   const bytes = fc.uint8Array({ minLength: 1, maxLength: 100 });
   const keyPair = generateKeyPair();
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.constantFrom("signature", "message", "key"), fc.nat(), (message, where, at) => {
       const parts = {
         signature: Uint8Array.from(reference.sign(message, keyPair.secretSeed)),
@@ -206,14 +206,14 @@ test("one flipped bit in signature, message or key: all engines agree, and it is
   t.pass();
 });
 
-test("any bytes of any length: all engines agree and none throws", (t) => {
+test("any bytes of any length: all engines agree and none throws", async (t) => {
   const bytes = (length: number): fc.Arbitrary<Uint8Array> =>
     fc.oneof(
       fc.uint8Array({ minLength: length, maxLength: length }),
       fc.constantFrom(...smallOrderEncodings).map((each) => join(each, new Uint8Array(length - 32))),
       fc.uint8Array({ maxLength: 100 }),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(64), fc.uint8Array({ maxLength: 40 }), bytes(32), (signature, message, key) => {
       return allSay(reference.verify(signature, message, key), signature, message, key).length === 0;
     }),
@@ -234,3 +234,17 @@ function signatureBy(message: Uint8Array, inKey: Point, inR: Point): { key: Uint
   const k = numberOf(createHash("sha512").update(R).update(key).update(message).digest()) % order;
   return { key, signature: join(R, bytesOf((r + k * a) % order)) };
 }
+
+test("libsodium signs and accepts a message in shared memory", async (t) => {
+  const { sodiumEngine } = await import("../../pools/sodium.ts");
+  const shared = (bytes: Uint8Array) => {
+    const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
+    copy.set(bytes);
+    return copy;
+  };
+  const message = shared(new Uint8Array(100).fill(1));
+  const seed = new Uint8Array(32).fill(2);
+  const signature = shared(sodiumEngine.sign(message, seed));
+  t.true(sodiumEngine.accepts(signature, message, shared(publicKeyOf(seed))));
+  t.false(sodiumEngine.accepts(signature, message.subarray(1), shared(publicKeyOf(seed))));
+});

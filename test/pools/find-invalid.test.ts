@@ -33,9 +33,9 @@ function search(verdicts: readonly boolean[], unsound: ReadonlySet<number>, bloc
 const verdictsOf = (length: number, bad: ReadonlySet<number>): boolean[] =>
   Array.from({ length }, (_, number) => !bad.has(number));
 
-test("every culprit is found and nobody else, whatever the block it begins with", (t) => {
+test("every culprit is found and nobody else, whatever the block it begins with", async (t) => {
   const numbers = fc.uniqueArray(fc.nat({ max: 299 }), { maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: 300 }), numbers, numbers, fc.integer({ min: 1, max: 400 }), (length, bad, odd, block) => {
       const [isBad, isOdd] = [new Set(bad), new Set(odd)];
       const { valid, next } = search(verdictsOf(length, isBad), isOdd, block);
@@ -46,10 +46,10 @@ test("every culprit is found and nobody else, whatever the block it begins with"
   t.pass();
 });
 
-test("k culprits among n cost O(k log n) questions", (t) => {
+test("k culprits among n cost O(k log n) questions", async (t) => {
   for (const length of [16, 64, 256]) {
     const log = Math.log2(length);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat({ max: length - 1 }), { minLength: 1 }), (bad) => {
         const { count } = search(verdictsOf(length, new Set(bad)), new Set(), length);
         // Down to each and up again: twice the logarithm; and some blocks at the bottom that are checked one by one.

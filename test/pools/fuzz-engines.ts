@@ -52,7 +52,7 @@ const judged: Record<string, number> = {};
 const byKind: Record<string, { valid: number; invalid: number }> = {};
 
 const start = performance.now();
-for (let done = 0; done < count; ) {
+for (let done = 0; done < count;) {
   const length = Math.min(1 + draw(400), count - done);
   const badPercent = [1, 10, 50, 100][draw(4)] ?? 0;
   const made = Array.from({ length }, () => {

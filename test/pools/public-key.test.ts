@@ -44,8 +44,8 @@ test("y = p and above is refused, y = p - 1 and below is not for that reason", (
   }
 });
 
-test("every y in reduced form is judged as noble's strict decoding does", (t) => {
-  fc.assert(
+test("every y in reduced form is judged as noble's strict decoding does", async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (bytes) => {
       let strict = true;
       try {

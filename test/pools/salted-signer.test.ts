@@ -9,7 +9,7 @@ for (const [name, curve, numRuns] of [
   ["libsodium", await loadCurve(), 100],
   ["the reference", nobleCurve, 10],
 ] as const) {
-  test(`with ${name}, two signers of one key make different signatures, which strict verifiers accept`, (t) => {
+  test(`with ${name}, two signers of one key make different signatures, which strict verifiers accept`, async (t) => {
     const seeds = fc.uint8Array({ minLength: 32, maxLength: 32 });
     const messages = fc.array(fc.uint8Array({ maxLength: 300, size: "max" }), { minLength: 1, maxLength: 3 });
     const property = fc.property(seeds, messages, (seed, all) => {
@@ -23,6 +23,6 @@ for (const [name, curve, numRuns] of [
         t.deepEqual(one(message), signature);
       }
     });
-    fc.assert(property, { numRuns });
+    await fc.assert(property, { numRuns });
   });
 }

@@ -3,8 +3,8 @@ import test from "ava";
 import { sha256, sha256Into } from "../../pools/sha256.ts";
 import fc from "../properties.ts";
 
-test("it is SHA-256, wherever it is written", (t) => {
-  fc.assert(
+test("it is SHA-256, wherever it is written", async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(20), (bytes, at) => {
       const expected = createHash("sha256").update(bytes).digest();
       t.deepEqual(Buffer.from(sha256(bytes)), expected);

@@ -63,7 +63,7 @@ test("every small-order key with every small-order R, however encoded, among hon
 test("mutated and odd signatures have the reference's verdict, in batches and by themselves (seeded)", (t) => {
   const draw = drawsOf(20_260_101);
   const seen = new Map<string, Set<boolean>>();
-  for (let done = 0; done < cases(1000); ) {
+  for (let done = 0; done < cases(1000);) {
     const length = 1 + draw(120);
     // Mostly honest batches, mostly bad ones, and mixed ones.
     const badPercent = [2, 30, 95][draw(3)] ?? 0;

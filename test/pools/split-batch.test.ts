@@ -2,9 +2,9 @@ import test from "ava";
 import { leavesPerTaskMax, limitsInBatches, limitsOneByOne, splitBatch, taskLimits } from "../../pools/split-batch.ts";
 import fc from "../properties.ts";
 
-test("parts cover every check and leaf once, in order, within the limits", (t) => {
+test("parts cover every check and leaf once, in order, within the limits", async (t) => {
   const small = fc.nat({ max: 5000 });
-  fc.assert(
+  await fc.assert(
     fc.property(small, small, fc.integer({ min: 1, max: 16 }), fc.boolean(), (checks, leaves, threads, inBatches) => {
       const limits = inBatches ? limitsInBatches : limitsOneByOne;
       let [checkReached, leafReached] = [0, 0];

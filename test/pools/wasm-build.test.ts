@@ -14,6 +14,7 @@ const nodeFlags = ["--enable-source-maps", "--liftoff-only"];
 for (const [config, file] of [
   ["asconfig.json", "ed25519-batch.wasm"],
   ["chain.json", "entry-chain.wasm"],
+  ["erasure.json", "erasure-code.wasm"],
 ] as const) {
   test(`the checked-in ${file} is what its source compiles to`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), "juno-wasm-"));

@@ -94,8 +94,6 @@ export type Lair = {
   readonly send: (from: NodeId, to: NodeId, frame: Uint8Array) => void;
   /** Sends bytes on a further connection, one for each `signer`. So a replayed or refused frame does not close the liar's own. */
   readonly sendAside: (from: NodeId, to: NodeId, signer: NodeId, frame: Uint8Array) => void;
-  /** False for a node that runs a version without pings. */
-  readonly readsPings: (node: NodeId) => boolean;
   /** Sends bytes to a node's entrance for clients, as one of its clients or as a stranger. */
   readonly sendAsClient: (client: ClientId, to: NodeId, frame: Uint8Array) => void;
   readonly later: (delayMs: number, run: () => void) => void;
@@ -106,10 +104,7 @@ export type Lair = {
 };
 
 /** The parts for liars that deal only with other nodes. They also run in closed-loop-cluster.ts. */
-export type PeerLair = Pick<
-  Lair,
-  "members" | "cast" | "choose" | "sign" | "send" | "sendAside" | "readsPings" | "later" | "actors"
->;
+export type PeerLair = Pick<Lair, "members" | "cast" | "choose" | "sign" | "send" | "sendAside" | "later" | "actors">;
 export type PeerTricks = Required<Pick<Tricks, "rewrite" | "overhear">>;
 
 /** Whose key signs. */

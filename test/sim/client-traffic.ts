@@ -11,7 +11,7 @@ import type { Membership } from "./membership.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import { inOrder, type Pace, type Schedule } from "./schedule.ts";
-import { closeConnection, type SimNode } from "./sim-node.ts";
+import type { SimNode } from "./sim-node.ts";
 import { createWorkload } from "./workload.ts";
 import { key, type Operation } from "./world.ts";
 
@@ -27,6 +27,8 @@ type Around = {
   readonly event: () => number;
   readonly healed: () => boolean;
   readonly arrive: (node: SimNode, client: ClientId, frame: Uint8Array) => void;
+  /** The node learns of the end of a connection, after all frames that have arrived on it. */
+  readonly end: (node: SimNode, client: ClientId) => void;
 };
 
 export type ClientTraffic = {
@@ -279,7 +281,7 @@ function close(traffic: State, node: SimNode, connection: number): void {
   tally.closed++;
   streams.delete(key(node.id, node.copy, connection));
   schedule.after(0, () => {
-    closeConnection(node, connection + 1);
+    traffic.end(node, connection as ClientId);
     disconnect(client, node.id);
   });
   schedule.after(reconnectMs, () => reconnect(traffic, connection, client, node));

@@ -25,7 +25,6 @@ import { addInput, costsMs, createThread, paceOn, sendOut, spend, type Thread } 
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
 import {
   boot,
-  type ConsensusActor,
   closeConnection,
   createNode,
   deliverFrame,
@@ -72,8 +71,8 @@ export type ClosedLoopClusterOptions = {
   /** Leaders count on no work being done during a round: the baseline for consensus/pacing/round-work.ts. */
   readonly ignoresRounds?: boolean;
   readonly windowBatches?: number;
-  /** By node: the consensus actor of an older release, with which it begins. */
-  readonly olderConsensus?: (node: number) => ConsensusActor | undefined;
+  /** Default: as in real nodes (consensus/parts.ts). */
+  readonly savedBytesMin?: number;
 };
 
 export type ClosedLoopCluster = {
@@ -127,6 +126,7 @@ const coreOf = ({
   timeoutScale = 1,
   fairnessTimeoutMs = 15_000,
   windowBatches = 4,
+  savedBytesMin,
 }: ClosedLoopClusterOptions): Surroundings["core"] => ({
   heartbeatTicks: 10,
   electionTimeoutTicksMin: 100 * timeoutScale,
@@ -136,6 +136,7 @@ const coreOf = ({
   windowBatches,
   batchDelayTicks: 2,
   batchCommandsMax: 2000,
+  ...(savedBytesMin !== undefined && { savedBytesMin }),
 });
 
 type State = {
@@ -171,7 +172,6 @@ export function createClosedLoopCluster(
   const nodes = [...members.validators.keys()].map((id) =>
     Object.assign(createNode(id, members), {
       disk: createDisk(members, "journal", wireBounds),
-      olderConsensus: options.olderConsensus?.(id),
     }),
   );
   const clients: Client[] = [];
@@ -251,7 +251,6 @@ function lairOf(state: State, liars: readonly NodeId[]): PeerLair {
     sign: (signer, body) => signAs(state, signer, body),
     send: (from, to, frame) => putOnLink(state, from, to, frame),
     sendAside: (from, to, signer, frame) => putOnLink(state, from, to, frame, asideConnections + signer),
-    readsPings: (id) => nodes[id]?.olderConsensus === undefined,
     later: schedule.after,
     actors: (id) => nodes[id]?.actors,
   };
@@ -323,7 +322,6 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     tickMs: 10,
     core: coreOf(state.options),
     chunkCommandsMax: 2000,
-    readsPings: (id) => state.nodes[id]?.olderConsensus === undefined,
     throughLeader: votesThroughLeader ? [...members.validators.keys()] : [],
     load: {
       commandsWaitingMax: 20_000,

@@ -1,11 +1,13 @@
 /** Who is in a simulated cluster: ids, keys and the genesis that lists them. */
 
 import { type Members, membersOf } from "../../actors/receiver/members.ts";
+import { createNodeStateMachine, type NodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
+import { clusterRole } from "../../hopper/run/consortium.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import type { Genesis } from "../../wire/types.ts";
+import type { Configuration, Digest, Genesis } from "../../wire/types.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 
 export function nodeName(id: number): string {
@@ -47,4 +49,13 @@ function createMembers(crypto: SimCrypto, nodes: number, clients: number, change
   const cluster = clusterIdOf(sha256, genesis);
   const checks = { cluster, verify: crypto.engine.verify, flawOfKey: () => undefined };
   return membersOf(sha256, checks, inForceAtFirst(genesis, cluster));
+}
+
+/** A node's state machine. A genesis that names its rules begins with the demo off, and the simulated clients send the demo's commands. */
+export function simStateMachine(cluster: Digest, configuration: Configuration, state?: Uint8Array): NodeStateMachine {
+  const created = createNodeStateMachine(cluster, configuration, state);
+  const { policies } = created.contracts.machine.own;
+  const demoPolicy = policies.row(clusterRole(sha256, "demo"));
+  if (demoPolicy !== undefined) policies.remove(demoPolicy);
+  return created;
 }

@@ -24,7 +24,18 @@ import { type Options, swarm } from "./options.ts";
 import { createSchedule } from "./schedule.ts";
 import { crash, createNode, type SimNode } from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
-import { arrive, atNode, type Ground, hear, put, putAside, type Stage, start, type Watchers } from "./stage.ts";
+import {
+  arrive,
+  atNode,
+  type Ground,
+  hear,
+  hearEnd,
+  put,
+  putAside,
+  type Stage,
+  start,
+  type Watchers,
+} from "./stage.ts";
 import { seededTape } from "./tape.ts";
 import { createTrace } from "./trace.ts";
 import type { Invariant, World } from "./world.ts";
@@ -42,6 +53,7 @@ export function createStage(run: Run): Stage {
     held: new Set(cast.clients),
     event: () => stage.events,
     arrive: (node, client, frame) => hear(stage, node, client, frame),
+    end: (node, client) => hearEnd(stage, node, client),
   });
   const { signedPayloads, operations } = clients;
   const clocks = planSlips({

@@ -5,7 +5,7 @@
  * broken at first, and the cluster has to answer in spite of them, also after a shutdown of all nodes.
  */
 import { standingOf } from "../../consensus/request-window.ts";
-import { type State as Core, nothingMore } from "../../consensus/state.ts";
+import type { State as Core } from "../../consensus/state.ts";
 import { lastIndex } from "../../consensus/tail.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
@@ -51,6 +51,8 @@ export type Ending = {
 
 /** Timers may be stretched 64 times when faults end; a few of the longest, and an election for each node that is away. */
 export const healMsMax = 300_000;
+/** A receiver works off so many repeated commands in a few seconds. */
+const backlogMax = 2_000;
 /** Timeouts that were asked for before the end are forgotten. */
 const settleMs = 1_000;
 const calmMs = 1_500;
@@ -99,8 +101,36 @@ function heal(run: State): void {
   const { brokenLinks, changeEveryMs, checkpointEvery, keepEntries } = run.options;
   // A node needs the word of f+1 validators to install a snapshot, or to follow a change that has replaced its peers.
   const needsManyPeers = changeEveryMs > 0 || (checkpointEvery > 0 && keepEntries > 0);
-  if (brokenLinks === "none" || needsManyPeers) restOnceConverged(run);
-  else answerWithBrokenLinks(run, () => restOnceConverged(run));
+  const rest = (): void => restOnceConverged(run);
+  const next = brokenLinks === "none" || needsManyPeers ? rest : () => answerWithBrokenLinks(run, rest);
+  if (run.options.burstEveryMs > 0) answerWithBursts(run, next);
+  else next();
+}
+
+/**
+ * Every link holds its bytes back for longer than a timeout, again and again. Some node has to stand, commit a new entry, and answer a
+ * command. It need not be the newest one: each commit shortens the timeouts again, so a backlog takes several terms for each window.
+ */
+function answerWithBursts(run: State, then: () => void): void {
+  run.tell("all links deliver in bursts");
+  run.network.keepBursts(run.options.burstEveryMs);
+  const operation = run.clients.sendOne();
+  const waiting = run.clients.waiting();
+  const logsEnd = Math.max(...run.core.map(({ actors }) => (actors ? lastIndex(actors.consensus.core.tail) : 0)));
+  const patientUntil = run.schedule.now() + run.healMsMax / 2;
+  // If every commit takes longer than `timeAgeMsMax`, no report is fresh when it arrives, and the time gate holds calls until the bursts end.
+  const isHeld = (): boolean =>
+    run.schedule.now() > patientUntil && run.core.some(({ actors }) => actors?.receiver.timeGate.held.length);
+  const isAnswered = (): boolean => {
+    endExileAfterChange(run);
+    const hasCommitted = appliedIndex(run) > logsEnd && (run.clients.waiting() < waiting || isHeld());
+    return operation.answeredAt !== undefined || operation.refusal === "old" || hasCommitted;
+  };
+  waitFor(run, isAnswered, run.healMsMax, "answer over links that deliver in bursts", () => {
+    run.network.keepBursts(0);
+    // The last bursts are still on their way.
+    run.schedule.after(run.options.burstEveryMs, then);
+  });
 }
 
 /** All commands and a new one have to be answered, and every node that has a path to a hub has to apply them. */
@@ -161,7 +191,7 @@ function awaitService(run: State, links: LinkSet, running: readonly SimNode[], t
 function boundFailedTerms(run: State): () => void {
   const highestTerm = (): number => Math.max(...run.core.map(termOf));
   const { nodes, drift } = run.options;
-  const isBounded = drift <= driftMax && run.core.every(({ olderConsensus }) => olderConsensus === undefined);
+  const isBounded = drift <= driftMax;
   let last = { index: appliedIndex(run), term: highestTerm() + 1 };
   return () => {
     const index = appliedIndex(run);
@@ -259,10 +289,7 @@ function restCalm(run: State): void {
 function awaitSilence(run: State, then: () => void): void {
   const timeoutMs = run.options.electionTicksMax * run.options.tickMs;
   const isSilent = (): boolean => run.schedule.now() - run.soughtMs > timeoutMs;
-  // A snapshot has replaced entries that this node had acknowledged. It acknowledges nothing more in this term, so it asks for the next.
-  const isStuck = ({ actors }: SimNode): boolean => actors?.consensus.core.acknowledged === nothingMore;
-  if (present(run).some(isStuck)) then();
-  else waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
+  waitFor(run, isSilent, 2 * timeoutMs, "end of pings and TOs in calm weather", then);
 }
 
 /** The term that all nodes are in, under one leader, with timers as short as they begin and clocks that fit together. */
@@ -275,8 +302,10 @@ function calmTerm(run: State): number | undefined {
 
 function askOnce(run: State, then: () => void): void {
   const operation = run.clients.sendOne();
+  // While a client has no room, its repeats pile up at the receivers. After minutes of that, it waits until they are worked off as waste.
+  const hasBacklog = run.core.some(({ actors }) => (actors?.receiver.lanes.commands.commands ?? 0) > backlogMax);
   // With a leader in office it takes a moment; liars may cost elections first.
-  const msMax = run.liars.size === 0 && leaders(run) > 0 ? answerMsMax : run.healMsMax;
+  const msMax = run.liars.size === 0 && leaders(run) > 0 && !hasBacklog ? answerMsMax : run.healMsMax;
   waitFor(
     run,
     // Another process of its client may have used much higher numbers: then "too old to tell" is the answer.
@@ -347,9 +376,13 @@ function leaders(run: State): number {
   return run.core.filter((node) => node.actors?.consensus.core.role.kind === "leader").length;
 }
 
-function isConverged(run: State): boolean {
-  // A change that was under way may need the nodes that went.
+/** A change that was under way may need the nodes that went. */
+function endExileAfterChange(run: State): void {
   if (run.membership.newest().origin.index !== run.drawnAt) exile(run, new Set());
+}
+
+function isConverged(run: State): boolean {
+  endExileAfterChange(run);
   if (run.clients.waiting() > 0) return false;
   const [first, ...others] = present(run).map((node) => standing(run, node));
   return first !== undefined && others.every((other) => other === first);
@@ -395,7 +428,7 @@ function termOf(node: SimNode): number {
 function describeNode(node: SimNode): object {
   const core = node.actors?.consensus.core;
   if (core === undefined) return { id: node.id, down: true };
-  const { term, role, lock, tail, tick, deadlineTick, backoff, pool, pendingCommit, askedTick, hubTick } = core;
+  const { term, role, lock, tail, tick, deadlineTick, stall, pool, pendingCommit, askedTick, hubTick } = core;
   return {
     id: node.id,
     configuration: core.origin.index,
@@ -413,6 +446,6 @@ function describeNode(node: SimNode): object {
     waiting: pool.waitingCount,
     tick,
     deadlineTick,
-    backoff,
+    stall,
   };
 }

@@ -16,6 +16,7 @@ import { pass, startOutage, waitsMs } from "./link-outage.ts";
 import { bothWays, idsOf } from "./link-sets.ts";
 import { noAbuse } from "./ping-abuse.ts";
 import { type SimNode, stallDisk } from "./sim-node.ts";
+import { deliverInBursts } from "./slow-links.ts";
 import { type Face, silentFace } from "./two-faced.ts";
 
 /** By the number of nodes. */
@@ -132,4 +133,11 @@ test("distant nodes send no TOs and no pings once their leader has restarted and
     });
   pass(outage, 6000);
   t.deepEqual([kinds.has("appendEntries"), kinds.has("timeout"), kinds.has("ping")], [true, false, false]);
+});
+
+test("links that deliver only every six seconds get a leader", (t) => {
+  for (const seed of idsOf(cases(5)).map((at) => searchSeed + at)) {
+    const ms = deliverInBursts(4, seed, 6000);
+    t.true(ms <= 300_000, `seed ${seed}: ${ms} ms`);
+  }
 });

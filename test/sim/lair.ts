@@ -76,7 +76,6 @@ export function createLair(around: Around): Lair {
       around.put(node, to, frame);
     },
     sendAside: around.putAside,
-    readsPings: (id) => nodes[id]?.olderConsensus === undefined,
     sendAsClient: around.putAsClient,
     later: (delayMs, run) => schedule.after(delayMs, run),
     actors: (id, copy = 0) => {

@@ -2,6 +2,7 @@
  * One life of a simulated node, from its start to its crash. Mail between its actors is delivered one piece at a time, at random moments, in
  * order for each pair of actors. A crash may come between any two pieces, and between the frames that one piece sends.
  */
+
 import * as applier from "../../actors/applier.ts";
 import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
@@ -10,6 +11,7 @@ import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
 import { intervalMs } from "../../actors/receiver/repeats.ts";
 import * as receiver from "../../actors/receiver.ts";
 import * as sender from "../../actors/sender.ts";
+import { actorNames } from "../../cluster/threads/layout.ts";
 import type { Pace } from "./schedule.ts";
 import type { Actors, SimNode, Surroundings } from "./sim-node.ts";
 import { createWorker, type Worker } from "./worker.ts";
@@ -27,6 +29,8 @@ export type Life = {
   readonly draining: Set<ActorName>;
   /** The receiver's interval has begun. */
   intervalDue: boolean;
+  /** The monotonic clock at the end of the last interval. */
+  intervalEndedAt: number;
   /** Virtual milliseconds that commands have taken the applier. */
   appliedMs: number;
 };
@@ -42,6 +46,7 @@ export function beginLife(node: SimNode, around: Surroundings): Life {
     applier: createWorker(paceWhileAlive, "apply"),
     draining: new Set(),
     intervalDue: false,
+    intervalEndedAt: around.clock?.(node).now ?? 0,
     appliedMs: 0,
   };
   return life;
@@ -61,9 +66,14 @@ export function later(life: Life, way: string, delay: number, run: () => void): 
 export function beginIntervalLater(life: Life): void {
   if (life.intervalDue) return;
   life.intervalDue = true;
-  later(life, "later", intervalMs * life.around.random.next(), () => {
+  const delayMs = intervalMs * (0.5 + life.around.random.next());
+  later(life, "later", delayMs, () => {
+    // As on a real host, the time without any frames counts too.
+    const now = life.around.clock?.(life.node).now ?? life.intervalEndedAt + delayMs;
+    const passedMs = now - life.intervalEndedAt;
     life.intervalDue = false;
-    deliver(life, "receiver", { kind: "later", passedMs: intervalMs });
+    life.intervalEndedAt = now;
+    deliver(life, "receiver", { kind: "later", passedMs });
   });
 }
 
@@ -102,7 +112,7 @@ function handle<Name extends ActorName>(life: Life, actor: Name, mail: Mailbox[N
   if (actor === "log" && mail.kind === "drained" && node.actors.log.writes.length > 0)
     around.load?.onWork(node, "sync");
   try {
-    return receiveBy(node, node.actors, { to: actor, mail } as Post);
+    return receiveBy(node.actors, { to: actor, mail } as Post);
   } catch (error) {
     if (around.onThrow === undefined) throw error;
     around.onThrow(node, error);
@@ -122,8 +132,6 @@ function pass<Name extends ActorName>(life: Life, actor: Name, mail: Mailbox[Nam
   around.onMoment?.(node, "after", actor, mail);
 }
 
-const actorNames: readonly ActorName[] = ["receiver", "consensus", "log", "commit-tracker", "applier", "sender"];
-
 /** Names of the ways between actors, made once: mail on one way stays in order. */
 const ways: Record<ActorName, Record<ActorName, string>> = byActor((from) => byActor((to) => `${from} to ${to}`));
 
@@ -131,12 +139,12 @@ function byActor<T>(of: (name: ActorName) => T): Record<ActorName, T> {
   return Object.fromEntries(actorNames.map((name) => [name, of(name)])) as Record<ActorName, T>;
 }
 
-function receiveBy({ olderConsensus }: SimNode, actors: Actors, post: Post): readonly Post[] {
+function receiveBy(actors: Actors, post: Post): readonly Post[] {
   switch (post.to) {
     case "receiver":
       return receiver.receive(actors.receiver, post.mail);
     case "consensus":
-      return (olderConsensus ?? consensus).receive(actors.consensus, post.mail);
+      return consensus.receive(actors.consensus, post.mail);
     case "log":
       return log.receive(actors.log, post.mail);
     case "commit-tracker":

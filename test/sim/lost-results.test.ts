@@ -50,7 +50,7 @@ function recover({ clients, accounts, megabytes, lossMs, isClosed, downMs = 0, s
   return { bytes, ms: cluster.now() - backAt };
 }
 
-test("lost results of any size return after one silence, and the time that their bytes take", (t) => {
+test("lost results of any size return after one silence, and the time that their bytes take", async (t) => {
   const losses = fc.record({
     clients: fc.integer({ min: 1, max: 16 }),
     accounts: fc.constantFrom(256, 100, 20, 8),
@@ -71,5 +71,5 @@ test("lost results of any size return after one silence, and the time that their
     [{ clients: 1, accounts: 20, megabytes: 1, lossMs: 1000, isClosed: true, downMs: 300, seed: 1 }],
     [{ clients: 4, accounts: 256, megabytes: 3, lossMs: 3000, isClosed: false, seed: 1 }],
   ];
-  t.notThrows(() => fc.assert(isQuick, { numRuns: examples.length + cases(3), examples, endOnFailure: true }));
+  await t.notThrowsAsync(fc.assert(isQuick, { numRuns: examples.length + cases(3), examples, endOnFailure: true }));
 });

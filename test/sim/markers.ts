@@ -252,7 +252,8 @@ function compareLogs(seen: Book, was: Seen, core: State): void {
     hit(seen, "a replication certificate waits for its chain");
   }
   if (was.held === 0 && core.heldVotes.size > 0) hit(seen, "a vote is held back until its rank is due");
-  if (core.backoff >= 6 && was.backoff < 6) hit(seen, "the election timer fires six times without progress");
+  if ((core.stall?.firings ?? 0) >= 6 && was.firings < 6)
+    hit(seen, "the election timer fires six times without progress");
   if (term > was.term + 0 && was.term > 0 && was.leaderless && was.role !== "leader")
     hit(seen, "a term ends without a leader");
   const commitIndex = commitIndexOf(core);
@@ -272,7 +273,7 @@ type Seen = {
   readonly pendingCommit: boolean;
   readonly pendingReplication: boolean;
   readonly held: number;
-  readonly backoff: number;
+  readonly firings: number;
   readonly leaderless: boolean;
   readonly lockTerm: number;
   readonly lowestTerm: number;
@@ -293,7 +294,7 @@ function seenOf(core: State): Seen {
     pendingCommit: core.pendingCommit !== undefined,
     pendingReplication: core.pendingReplication !== undefined,
     held: core.heldVotes.size,
-    backoff: core.backoff,
+    firings: core.stall?.firings ?? 0,
     leaderless: role.kind === "follower" && role.leader === undefined,
     lockTerm: lock !== undefined && lock.index > commitIndexOf(core) ? lock.term : 0,
     lowestTerm: tail.segments[0]?.entries.terms[0] ?? 0,

@@ -19,6 +19,8 @@ export type Network = {
   readonly heal: (exiled: ReadonlySet<number>) => void;
   /** After `heal`: these links lose all frames, and those of an earlier call work again. */
   readonly keepBroken: (links: readonly Link[]) => void;
+  /** After `heal`: each link delivers only this often, at a moment of its own. 0 ends that. */
+  readonly keepBursts: (everyMs: number) => void;
   /** False if a cut or exile stops all frames from one slot to another. */
   readonly reaches: (from: number, to: number) => boolean;
   /** When the last frame arrives that was sent before `heal`. Until then, a link may still be stalled behind it. */
@@ -77,6 +79,8 @@ type State = Surroundings & {
   exiled: ReadonlySet<number> | undefined;
   /** The links that stay broken after the other faults. */
   broken: ReadonlySet<number>;
+  /** By link, the moment within each period at which it delivers. */
+  bursts: { readonly everyMs: number; readonly phasesMs: Float64Array } | undefined;
   readonly tally: NetworkTally;
 };
 
@@ -95,6 +99,7 @@ export function createNetwork(around: Surroundings): Network {
     delayedUntilMs: 0,
     exiled: undefined,
     broken: new Set(),
+    bursts: undefined,
     tally: emptyTally(),
   };
   return {
@@ -110,6 +115,10 @@ export function createNetwork(around: Surroundings): Network {
     },
     keepBroken: (broken) => {
       net.broken = new Set(broken.map(({ from, to }) => from * net.slots + to));
+    },
+    keepBursts: (everyMs) => {
+      const drawPhases = () => Float64Array.from({ length: links }, () => everyMs * net.choose.next());
+      net.bursts = everyMs === 0 ? undefined : { everyMs, phasesMs: drawPhases() };
     },
     reaches: (from, to) => {
       if (net.exiled !== undefined) return !staysCut(net, net.exiled, from, to);
@@ -145,7 +154,7 @@ function send(net: State, from: number, to: number, frame: Uint8Array): void {
   net.tally.frames++;
   if (net.exiled !== undefined) {
     if (staysCut(net, net.exiled, from, to)) net.tally.lost++;
-    else inOrder(net, from, to, frame, net.schedule.now() + 0.1 + 2 * net.choose.next());
+    else inOrder(net, from, to, frame, nextBurst(net, from, to) + 0.1 + 2 * net.choose.next());
     return;
   }
   if (net.options.replay > 0) remember(net, from, to, frame);
@@ -167,6 +176,12 @@ function send(net: State, from: number, to: number, frame: Uint8Array): void {
     fly(net, from, to, frame);
   }
   if (net.choose.chance(net.options.replay)) replay(net);
+}
+
+function nextBurst({ bursts, schedule, slots }: State, from: number, to: number): number {
+  if (bursts === undefined) return schedule.now();
+  const phaseMs = bursts.phasesMs[from * slots + to] ?? 0;
+  return phaseMs + bursts.everyMs * Math.ceil((schedule.now() - phaseMs) / bursts.everyMs);
 }
 
 function remember(net: State, from: number, to: number, frame: Uint8Array): void {

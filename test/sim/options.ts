@@ -20,8 +20,11 @@ export type Options = {
   readonly windowBatches: number;
   readonly batchCommandsMax: number;
   readonly chunkCommandsMax: number;
-  /** The nodes that vote through the leader. In a mixed cluster, each third one votes to all, as version 0.5 does. */
+  /** The nodes that vote through the leader. In a mixed cluster, each third one votes to all. */
   readonly throughLeader: "none" | "all" | "mixed";
+
+  /** Whether leaders cut even the smallest batches into parts. No batch of a run is large enough otherwise. */
+  readonly inParts: boolean;
 
   /** Bytes of commands that an applier may have; more wait on the disk. Default: as in real nodes, which no run reaches. */
   readonly applierBytesMax?: number;
@@ -120,6 +123,8 @@ export type Options = {
 
   /** Whether up to f nodes stay cut off in the heal phase. */
   readonly coreOnly: boolean;
+  /** When the other faults end, each link delivers only this often, until a command is answered. */
+  readonly burstEveryMs: number;
   /** Links that stay broken when the other faults end, such that a hub remains. Not in runs with changes of the members or pruning. */
   readonly brokenLinks: "none" | "bothWays" | "oneWay";
   /**
@@ -175,6 +180,7 @@ export const calm: Options = {
   batchCommandsMax: 4,
   chunkCommandsMax: 5,
   throughLeader: "none",
+  inParts: false,
   loss: 0,
   distanceMs: 0.1,
   delayMs: 1,
@@ -219,6 +225,7 @@ export const calm: Options = {
   keepEntries: 0,
   sourceLie: "",
   coreOnly: false,
+  burstEveryMs: 0,
   brokenLinks: "none",
   shutdowns: false,
   totalRestart: false,
@@ -317,6 +324,9 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     ...ofClients,
     ...ofTime,
     ...inOrder,
+    // Longer than the longest election timeout. Large clusters would spend the whole search on pings.
+    burstEveryMs: choose.chance(0.15) && (given.nodes ?? drawn.nodes) <= 5 ? choose.between(900, 2_400) : 0,
+    inParts: choose.chance(0.5),
     ...given,
   };
 }
@@ -335,6 +345,7 @@ export const orderly = {
 export function milder(options: Options): Options[] {
   const off: Partial<Options>[] = [
     { throughLeader: "none" },
+    { inParts: false },
     { loss: 0 },
     { delayMs: calm.delayMs },
     { heavyTail: 0 },
@@ -372,6 +383,7 @@ export function milder(options: Options): Options[] {
     { keepEntries: 0 },
     { sourceLie: "" },
     { coreOnly: false },
+    { burstEveryMs: 0 },
     { brokenLinks: "none" },
     { shutdowns: false },
     { totalRestart: false },

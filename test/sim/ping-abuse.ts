@@ -42,7 +42,6 @@ export function abusePings(
     lair.later(everyMs, attack);
     const liar = choose.pick(cast.liars);
     const peer = choose.pick(honest);
-    if (!lair.readsPings(peer)) return;
     const proof = newestProof();
     if (abuse.floods) flood(lair, liar, peer, proof);
     if (abuse.forges && proof !== undefined) lair.sendAside(liar, peer, liar, forgery(lair, liar, peer, proof));

@@ -87,6 +87,14 @@ test("a node may let go of its lock's entries once a later term has committed ot
   t.is(simulate({ seed: 9_501_630 }).failure, undefined);
 });
 
+test("over links that deliver in bursts, a follower with a long displaced suffix gets the leader's entries", (t) => {
+  t.is(simulate({ seed: 15_301_775 }).failure, undefined);
+});
+
+test("a client's commands keep their order if its connection ends while the node is paused", (t) => {
+  t.is(simulate({ seed: 15_301_318 }).failure, undefined);
+});
+
 test("a follower that is far behind, and reaches only the hub, catches up before n terms have failed", (t) => {
   t.is(simulate({ seed: 13_902_477 }).failure, undefined);
 });

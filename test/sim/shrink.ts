@@ -94,7 +94,7 @@ function withStream(state: State, name: string, values: readonly number[]): bool
 }
 
 function milderOptions(state: State): void {
-  for (let changed = true; changed && !isOver(state); ) {
+  for (let changed = true; changed && !isOver(state);) {
     changed = milder(state.best.options).some(
       (options) => options.faultMs >= 1 && attempt(state, options, state.best.streams),
     );
@@ -106,7 +106,7 @@ function thinOut(state: State, name: string): void {
   const length = valuesOf(state, name).length;
   if (length === 0) return;
   for (let size = Math.ceil(length / 2); size >= 1 && !isOver(state); size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let from = 0; from < valuesOf(state, name).length && !isOver(state); ) {
+    for (let from = 0; from < valuesOf(state, name).length && !isOver(state);) {
       if (!cutOut(state, name, from, size)) from += size;
     }
   }

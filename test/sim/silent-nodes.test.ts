@@ -1,4 +1,4 @@
-/** docs/internals/elections.md, Election: when f nodes fall silent and nobody lies, the first election succeeds. */
+/** docs/internals/elections.md: when f nodes fall silent and nobody lies, the first election succeeds. */
 import test from "ava";
 import { timeoutScaleFor } from "../../config/shared-processors.ts";
 import { faultyMax } from "../../wire/quorum.ts";

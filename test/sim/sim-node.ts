@@ -39,8 +39,6 @@ export type Actors = {
   readonly restoredIndex: number;
 };
 
-export type ConsensusActor = Pick<typeof consensus, "start" | "receive">;
-
 export type SimNode = {
   readonly id: NodeId;
   /** Its position among the running copies; with twins there are more copies than ids. */
@@ -54,8 +52,6 @@ export type SimNode = {
   actors: Actors | undefined;
   /** Counts restarts: events scheduled before a restart are dropped. */
   life: number;
-  /** The consensus actor of a release without pings, if it runs that. Change it only while the node is down. */
-  olderConsensus?: ConsensusActor | undefined;
   /** While its disk is stalled: the mail that waits for the log's thread. */
   stalledMail?: (() => void)[] | undefined;
 };
@@ -76,8 +72,6 @@ export type Surroundings = {
   readonly chunkCommandsMax: number;
   /** A node starts as if all of these had greeted it. Default: the first validators. */
   readonly everyone?: readonly NodeId[];
-  /** What a node's greeting says. Default: all read them. */
-  readonly readsPings?: (node: NodeId) => boolean;
   /** The nodes that vote through the leader. */
   readonly throughLeader?: readonly NodeId[];
   /** A cluster under load: as large as real ones, with threads that take virtual time. */
@@ -131,6 +125,7 @@ type TimingOrSize =
   | "candidateDelayTicks"
   | "fairnessTimeoutTicks"
   | "applierBytesMax"
+  | "savedBytesMin"
   | "windowBatches"
   | "batchDelayTicks"
   | "batchCommandsMax";
@@ -180,9 +175,9 @@ export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array
   report(life);
 }
 
-function greetingOf({ throughLeader, readsPings }: Surroundings, node: NodeId): Mailbox["consensus"] {
+function greetingOf({ throughLeader }: Surroundings, node: NodeId): Mailbox["consensus"] {
   const throughLeaderFrom = throughLeader?.includes(node) ? 1 : 0;
-  return { kind: "greeted", node, throughLeaderFrom, readsPings: readsPings?.(node) ?? true };
+  return { kind: "greeted", node, throughLeaderFrom, readsParts: true };
 }
 
 /** A running node connects to a peer that has seen its connection close. */

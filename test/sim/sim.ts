@@ -95,7 +95,7 @@ async function runMany(): Promise<void> {
     process.stderr.write("\nends after the schedules that have begun; once more to end at once\n");
     process.once("SIGINT", () => process.exit(130));
   });
-  const progress = createProgress(process.stderr, "schedules", process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, "schedules");
   const startedAt = performance.now();
   const summary = await runOnCores({
     first,
@@ -154,7 +154,7 @@ function saveFailures({ failures }: Summary): void {
   for (const { seed, failure } of failures) {
     if (failure === undefined || kinds.has(kindOf(failure)) || kinds.size === kindsMax) continue;
     kinds.add(kindOf(failure));
-    const progress = createProgress(process.stderr, "ms of shrinking", process.env.NO_COLOR);
+    const progress = createProgress(process.stderr, "ms of shrinking");
     const onProgress = (doneMs: number): void => progress.update(Math.round(doneMs), shrinkMs);
     const adversary = adversaryOfSeed(seed, values.adversary);
     const small = shrink({ seed, options: chosenOptions(), adversary, budgetMs: shrinkMs, simulate, onProgress });
@@ -197,7 +197,7 @@ function conclude({ failure }: Report): void {
 }
 
 function printer(): (line: string) => void {
-  const colour = process.stdout.isTTY && (process.env.NO_COLOR ?? "") === "";
+  const colour = process.stdout.isTTY && process.stdout.hasColors();
   return (line) => process.stdout.write(`${colourTrace(line, colour)}\n`);
 }
 

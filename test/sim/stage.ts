@@ -108,6 +108,12 @@ export function hear(stage: Stage, node: SimNode, client: ClientId, frame: Uint8
   if (isHeard) atNode(stage, node, () => node.life === life && deliverFrame(node, "client", client + 1, frame));
 }
 
+/** A client's connection ends. A paused node first reads the frames that came before. */
+export function hearEnd(stage: Stage, node: SimNode, client: ClientId): void {
+  const { life } = node;
+  atNode(stage, node, () => node.life === life && closeConnection(node, client + 1));
+}
+
 /** A frame of another node arrives. */
 export function arrive(stage: Stage, from: number, node: SimNode, frame: Uint8Array): void {
   if (node.actors === undefined) return;
@@ -212,7 +218,6 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
     everyone: stage.copies.map((_, id) => id as NodeId),
-    readsPings: (id) => stage.nodes[id]?.olderConsensus === undefined,
     throughLeader: throughLeaderIn(stage),
     chunkCommandsMax: stage.options.chunkCommandsMax,
     ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.intervals.atStart(node) } : {}),
@@ -290,6 +295,7 @@ function coreOf(options: Options): Surroundings["core"] {
     batchDelayTicks: 1,
     ...(options.applierBytesMax !== undefined && { applierBytesMax: options.applierBytesMax }),
     batchCommandsMax: options.batchCommandsMax,
+    ...(options.inParts && { savedBytesMin: Number.NEGATIVE_INFINITY }),
   };
 }
 

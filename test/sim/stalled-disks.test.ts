@@ -1,4 +1,4 @@
-/** docs/internals/elections.md, New terms: time in which nodes wait for their disks does not lengthen the outage after it. */
+/** docs/internals/elections.md, Timers: time in which nodes wait for their disks does not lengthen the outage after it. */
 import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
 import { cases, searchSeed } from "../search-size.ts";

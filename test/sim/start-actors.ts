@@ -10,7 +10,6 @@ import * as log from "../../actors/log.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
 import * as receiver from "../../actors/receiver.ts";
 import * as sender from "../../actors/sender.ts";
-import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
@@ -22,6 +21,7 @@ import type { InForce } from "../../wire/configuration.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { fileInMemory, idleIo } from "../actors/echo-machine.ts";
+import { simStateMachine } from "./cluster.ts";
 import { simBounds } from "./disk.ts";
 import { beginIntervalLater, deliver, isAlive, type Life, later } from "./life.ts";
 import type { Actors } from "./sim-node.ts";
@@ -102,7 +102,7 @@ function verify(life: Life, task: number, batch: SignatureBatch): void {
 
 function startConsensus({ node, around }: Life, durable: Durable): consensus.State {
   const { load, random } = around;
-  return (node.olderConsensus ?? consensus).start(
+  return consensus.start(
     {
       durable,
       core: {
@@ -132,7 +132,7 @@ function startApplier(life: Life, snapshot: Snapshot | undefined): Pick<Actors, 
   };
   const restored = source && decodeSnapshot(source, createResultsMemory(spill));
   const configuration = node.disk.configurationAfter(snapshot?.index ?? 0);
-  const machine = createNodeStateMachine(members.cluster, configuration, restored?.machine);
+  const machine = simStateMachine(members.cluster, configuration, restored?.machine);
   const state = applier.start(
     { checkpointEvery, expiry, ...(restored && { restored }) },
     {

@@ -1,18 +1,19 @@
 /**
  * Two-faced liars: each one decides for each peer, and for each kind of message, whether it helps. Next to broken links they make nodes
- * stand that cannot lead. They may also forge, replay and flood pings (ping-abuse.ts).
+ * stand that cannot lead. They may also forge, replay and flood pings (ping-abuse.ts) and parts (part-abuse.ts).
  */
 import { endorsementsOf } from "../../wire/certificate.ts";
 import type { Body, NodeId, Signature, Term, TermProof } from "../../wire/types.ts";
 import { grantOf, signatureOf } from "../liars/craft.ts";
 import type { Adversary, Envelope, PeerLair, PeerTricks } from "./adversary.ts";
 import { idsOf } from "./link-sets.ts";
+import { abuseParts, drawPartAbuse, type PartAbuse } from "./part-abuse.ts";
 import { abusePings, drawAbuse, type PingAbuse } from "./ping-abuse.ts";
 import { type Random, shuffled } from "./random.ts";
 
 /** How one liar treats one honest peer. */
 export type Face = {
-  /** Says that it hears the peer. To a peer without pings, it answers TOs for past terms. */
+  /** Says that it hears the peer. */
   readonly claimsLink: boolean;
   readonly claimsHub: boolean;
   /** Joins each request for a term at once, and shows the timeout certificate as soon as the liars can make it. */
@@ -25,7 +26,11 @@ export type Face = {
   readonly acknowledges: boolean;
 };
 
-export type Plot = { readonly faceOf: (liar: NodeId, peer: NodeId) => Face; readonly abuse: PingAbuse };
+export type Plot = {
+  readonly faceOf: (liar: NodeId, peer: NodeId) => Face;
+  readonly abuse: PingAbuse;
+  readonly partAbuse?: PartAbuse;
+};
 
 export const silentFace: Face = {
   claimsLink: false,
@@ -61,7 +66,11 @@ export function drawPlot({ choose, cast, members }: PeerLair): Plot {
     acknowledges: acknowledges(),
   });
   const faces = new Map(cast.liars.map((liar) => [liar, idsOf(members.validators.size).map(drawFace)]));
-  return { faceOf: (liar, peer) => faces.get(liar)?.[peer] ?? silentFace, abuse: drawAbuse(choose) };
+  return {
+    faceOf: (liar, peer) => faces.get(liar)?.[peer] ?? silentFace,
+    abuse: drawAbuse(choose),
+    partAbuse: drawPartAbuse(choose),
+  };
 }
 
 function drawerOf(choose: Random, refusedShare: number): () => boolean {
@@ -82,8 +91,13 @@ export function startTwoFaced(lair: PeerLair, plot: Plot): PeerTricks {
   const honest = [...lair.members.validators.keys()].filter((node) => !liars.includes(node));
   const state: State = { ...plot, lair, honest, asked: { term: 0 as Term, signatures: new Map() }, proof: undefined };
   const overhearPing = abusePings(lair, plot.abuse, honest, () => state.proof);
+  const rewritePart = abuseParts(lair, plot.partAbuse ?? { asFollower: "none", asLeader: "none" });
   return {
-    rewrite: (envelope) => (liars.includes(envelope.to) || isSent(state, envelope) ? [envelope] : []),
+    rewrite: (envelope) => {
+      const { to, body } = envelope;
+      if (!liars.includes(to) && !isSent(state, envelope)) return [];
+      return body.$case === "part" ? rewritePart(envelope, body.value) : [envelope];
+    },
     overhear: (envelope) => {
       const { from, to, body } = envelope;
       if (liars.includes(from)) return;
@@ -105,6 +119,9 @@ function isSent({ lair, faceOf }: State, { from, to, body }: Envelope): boolean 
       return body.value.term > termOf(lair, from) ? face.givesTimeouts : face.claimsLink;
     case "requestVote":
       return face.stands;
+    // The abuse of parts decides about these.
+    case "part":
+      return true;
     case "appendEntries":
       return face.stands && (face.acknowledges || body.value.entries.length === 0);
     default:
@@ -155,7 +172,7 @@ function collectTimeout(state: State, { from, frame }: Envelope, term: Term): vo
 function showProof(state: State, proof: TermProof): void {
   const { lair, faceOf } = state;
   for (const liar of lair.cast.liars) {
-    for (const to of favouredBy(state, liar).filter(lair.readsPings)) {
+    for (const to of favouredBy(state, liar)) {
       const { claimsLink: hears, claimsHub: hub } = faceOf(liar, to);
       const value = { term: proof.value.term, node: liar, to, seeking: false, hears, hub, proof };
       lair.send(liar, to, lair.sign(liar, { $case: "ping", value }));

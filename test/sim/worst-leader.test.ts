@@ -1,4 +1,4 @@
-/** The promise of docs/internals/consensus.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
+/** The promise of docs/internals/elections.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
 import test, { type ExecutionContext } from "ava";
 import { faultyMax } from "../../wire/quorum.ts";
 import { cases, isLongForm, searchSeed } from "../search-size.ts";

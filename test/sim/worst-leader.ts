@@ -205,7 +205,7 @@ function mutate(strategy: Strategy, random: Random): Strategy {
 export type Worst = { readonly strategy: Strategy; readonly ms: number };
 
 /**
- * The bound on `meanIfKeptMs` that docs/internals/consensus.md gives. A command becomes late after ten ticks (`latePart`), and each of
+ * The bound on `meanIfKeptMs` that docs/internals/elections.md gives. A command becomes late after ten ticks (`latePart`), and each of
  * those takes longer by the strategy's delay.
  */
 export function meanMsMaxOf({ tickDelayMs = 0 }: Strategy): number {

@@ -37,8 +37,8 @@ test("now is the time that f+1 clocks have reached; clocks never go back; only v
   t.regex(step(clientIdOf(0 as NodeId), asked).text, /^Error: a validator's command says what its clock shows or/);
 });
 
-test("with at most f faulty clocks, now stays between the honest ones and never goes back", (t) => {
-  fc.assert(
+test("with at most f faulty clocks, now stays between the honest ones and never goes back", async (t) => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 10 }),
       fc.array(fc.record({ lie: fc.nat(1_000_000), who: fc.nat(100), step: fc.nat(50) }), { maxLength: 60 }),

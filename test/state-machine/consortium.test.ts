@@ -1,15 +1,15 @@
 /** Whose authority a command has under rules 3, next to what rules 2 keep doing. */
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import test from "ava";
-import { standardSource, standardTextFor } from "../../client/find-source.ts";
+import { standardSource } from "../../client/find-source.ts";
 import { newestRules, rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
-import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import fc from "../properties.ts";
 import { call, keyedLedger, keyOf, membersWith, publish, signedBy, standard } from "./keyed-ledger.ts";
+import { released } from "./released/sources.ts";
 
 const money = standard("std/money");
 const issue = (to: string) => call(money, `issue(Unit(@bank, "USD"), main(@${to}), 10)`);
@@ -82,7 +82,7 @@ test("a signed command that ran under rules 2 does not run again under rules 3",
   t.is(send("eve", command).text, "Error: this command has run before");
 });
 
-test("marks go when they have expired and no sooner, with and without restores", (t) => {
+test("marks go when they have expired and no sooner, with and without restores", async (t) => {
   const nothing = { kind: "policy", who: keyOf("user"), policy: keyOf("user") } as const;
   const commands = Array.from({ length: 30 }, (_, until) => signedBy(["user"], nothing, until));
   const later = Array.from({ length: 20 }, (_, i) => signedBy(["user"], nothing, 2 ** 40 + i));
@@ -99,7 +99,7 @@ test("marks go when they have expired and no sooner, with and without restores",
     }
     t.is(steady.machine.contracts.machine.own.spent.size, later.length);
   });
-  fc.assert(property, { numRuns: 6 });
+  await fc.assert(property, { numRuns: 6 });
 });
 
 test("the admins in force upgrade std/money, from rules 3 on", (t) => {
@@ -125,8 +125,8 @@ test("only publishers take new paths once the admins name them, and owners still
   t.true(send("eve", publish("module own upgrade by @eve\n")).ok);
   t.false(send("eve", grant("publisher", keyOf("eve"))).ok);
   t.true(send("eve", signedBy(admins, grant("publisher", keyOf("bank")))).ok);
-  t.regex(send("eve", publish("module std/escrow\n")).text, /^Fault NotPublisher/);
-  t.true(send("bank", publish("module std/escrow\n")).ok);
+  t.regex(send("eve", publish("module escrow\n")).text, /^Fault NotPublisher/);
+  t.true(send("bank", publish("module escrow\n")).ok);
   t.true(send("eve", publish("module own upgrade by @eve\ntable t : Nat => Nat\n")).ok);
   send("eve", signedBy(admins, grant("publisher", clusterRole(sha256, "publisher"))));
   t.true(send("eve", publish("module other\n")).ok);
@@ -151,11 +151,7 @@ test("any client publishes each standard module, but no other code under its pat
   const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
   for (const path of [...paths].filter((one) => standardSource(one) !== undefined && !sinceRules4.includes(one))) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/, path);
-    t.regex(
-      send("eve", publish(standardForRules(standard(path), 3))).text,
-      /^Published/,
-      `standard-versions.ts needs the hash of ${path}`,
-    );
+    t.regex(send("eve", publish(standard(path))).text, /^Published/, `standard-versions.ts needs the hash of ${path}`);
   }
   t.true(keyedLedger(3).send("eve", signedBy(admins, publish("module std/money\n"))).ok);
   t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);
@@ -167,7 +163,7 @@ test("rules 4 reserve the paths of the new standard modules, and rules 3 do not"
   for (const path of sinceRules4) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/);
     t.regex(
-      send("eve", publish(standardTextFor(path, 4) ?? "")).text,
+      send("eve", publish(path === "std/books" ? released("books-of-0.4") : standard(path))).text,
       /^Published/,
       "standard-versions.ts needs its hash",
     );
@@ -177,12 +173,12 @@ test("rules 4 reserve the paths of the new standard modules, and rules 3 do not"
 
 test("only rules 5 accept the newest std/books from any client, and they still accept the released one", (t) => {
   t.regex(keyedLedger(4).send("eve", publish(standard("std/books"))).text, /^Fault PathOfStandardModule/);
-  for (const rules of [4, 5])
-    t.regex(keyedLedger(5).send("eve", publish(standardTextFor("std/books", rules) ?? "")).text, /^Published/);
+  for (const source of [released("books-of-0.4"), standard("std/books")])
+    t.regex(keyedLedger(5).send("eve", publish(source)).text, /^Published/);
 });
 
 test("the admins replace a standard module of version 0.2 by the newest one, and by nothing else", (t) => {
-  const old = readFileSync(new URL("escrow-of-0.2.hop.txt", import.meta.url), "utf8");
+  const old = released("escrow-of-0.2");
   const [coin, escrow] = [standard("std/coin"), standard("std/escrow")];
   for (const rules of [2, 3]) {
     const { send } = keyedLedger(rules);

@@ -99,14 +99,15 @@ test("a module with errors is refused with their position; only the authority pu
   t.regex(publish(2, first).text, /^Published already/);
   const second = `${first}command clear (k : Nat) = put t[k] = 0\n`;
   t.regex(publish(1, second).text, /^Fault NotSigned/);
-  const upgraded = publish(2, second);
+  const pin = `module x #"${contracts.machine.names.get("x")?.current}"`;
+  const upgraded = publish(2, second.replace("module x", pin));
   t.true(upgraded.ok, upgraded.text);
   t.regex(publish(2, "module x\n").text, /^Error: module x cannot follow its version before/);
   t.is(contracts.machine.modules.size, 2, "the first version is still there");
 });
 
-test("each contract command has one encoding, and no text is one", (t) => {
-  fc.assert(
+test("each contract command has one encoding, and no text is one", async (t) => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: "grapheme" }),
       fc.string({ unit: "grapheme" }),
@@ -204,7 +205,7 @@ test("texts run the demo's ledger, and the state hash covers it and the contract
   t.notDeepEqual(stateMachine.stateHash(), alone.stateHash());
 });
 
-test("checks ahead change no outcome and no state, whatever is published between check and command", (t) => {
+test("checks ahead change no outcome and no state, whatever is published between check and command", async (t) => {
   const publication = fc.constantFrom(
     ...[
       ["a", "pub fn one () -> Nat = 1"],
@@ -214,7 +215,7 @@ test("checks ahead change no outcome and no state, whatever is published between
     ].map(([path = "", text]): ContractCommand => ({ kind: "publish", path, source: `module ${path}\n${text}\n` })),
   );
   let used = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(publication, fc.boolean(), fc.nat(6)), { maxLength: 10 }), (steps) => {
       const [plain, ahead] = [createContracts({ sha256, signatures }), createContracts({ sha256, signatures })];
       for (const [command, isApplied, stages] of steps) {

@@ -40,14 +40,14 @@ const anyCall = fc.record({
   }),
 });
 
-test("whole, damaged and cut calls are read as their shape says, whatever came before", (t) => {
+test("whole, damaged and cut calls are read as their shape says, whatever came before", async (t) => {
   let accepted = 0;
   const compare = (payload) => {
     const wanted = byShape(payload);
     if (wanted !== undefined) accepted++;
     t.deepEqual(decodeContractCommand(payload), wanted);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyCall, fc.nat(), fc.nat(255), (call, place, byte) => {
       const payload = encodeContractCommand(call);
       const at = 1 + (place % Math.min(payload.length - 1, 40));

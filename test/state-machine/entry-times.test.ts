@@ -3,7 +3,7 @@ import { reportApplied, timedUpTo } from "../../state-machine/entry-times.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import fc from "../properties.ts";
 
-test("a report makes a stamp exactly if it raises the index that a quorum has reported", (t) => {
+test("a report makes a stamp exactly if it raises the index that a quorum has reported", async (t) => {
   const reports = fc.array(fc.tuple(fc.nat(), fc.nat(6)), { maxLength: 60, size: "max" });
   const property = fc.property(fc.integer({ min: 1, max: 10 }), reports, (count, list) => {
     const rows = new Map();
@@ -20,5 +20,5 @@ test("a report makes a stamp exactly if it raises the index that a quorum has re
       t.is(stamp?.upTo, after === before ? undefined : after);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

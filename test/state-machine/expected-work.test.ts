@@ -49,10 +49,10 @@ test("printing the whole ledger and publishing a module count as many transfers"
   t.true(publish("x".repeat(60_000)) > 2 * publish(""));
 });
 
-test("any bytes give a number within the bounds of a command", (t) => {
+test("any bytes give a number within the bounds of a command", async (t) => {
   const leads = fc.constantFrom(0x82, 0x83, 0x84, 0x85, 0x86, 0x4f, 0x00);
   const bytes = fc.tuple(leads, fc.uint8Array({ maxLength: 200 })).map(([lead, rest]) => Uint8Array.of(lead, ...rest));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (payload) => {
       const work = workOf(payload);
       return work >= 0 && work <= 160_000;

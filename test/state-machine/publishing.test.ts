@@ -4,16 +4,15 @@ import { encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { standardSource } from "../../client/find-source.ts";
 import { checkModule } from "../../hopper/check/module.ts";
-import { newestRules, rules3, rules4 } from "../../hopper/ir/rules.ts";
+import { newestRules, rules4 } from "../../hopper/ir/rules.ts";
 import { interfaceOf } from "../../hopper/json/interface.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { createLibrary, loadModule } from "../../hopper/tools/load-modules.ts";
-import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { ModuleListing } from "../../state-machine/module-listing.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
-import { startRecheck } from "../../state-machine/recheck.ts";
 import { call, keyedLedger, publish, signedBy, standard, withKeys } from "./keyed-ledger.ts";
+import { released } from "./released/sources.ts";
 
 const debts = (key: string, head = "") => `module debts${head}\ntable owes : ${key} => Nat\npub fn one () -> Nat = 1\n`;
 const named = debts("(debtor : Text, creditor : Text)");
@@ -110,13 +109,12 @@ test("the checker's steps cost gas: the same after a restore, and after a check 
   t.deepEqual(others, [paid, paid]);
 });
 
-test("programs of version 0.3 find a module of rules 4, and their pins of it still check", (t) => {
+test("a listing has the true hashes, and a pin by the hash of rules 3 still checks", (t) => {
   const { send, ask } = keyedLedger(newestRules);
   const user = (rules: number) => `module user\nuse debts #"${hashOf(named, rules)}" (one)\ncommand go () = one()\n`;
   for (const source of [named, user(4)]) t.true(send("eve", publish(source)).ok);
   const { modules }: ModuleListing = JSON.parse(ask("juno/modules 0 user"));
-  const { checked, stopped } = startRecheck(rules3, modules);
-  t.deepEqual([checked.size, stopped.size, modules[1]?.exact?.source], [2, 0, user(4)]);
+  t.deepEqual([modules[0]?.hash, modules[1]?.source], [hashOf(named, 4), user(4)]);
   const library = createLibrary(() => ({ file: "debts.hop", text: named }));
   t.true(loadModule(library, { file: "user.hop", text: user(3) }).ok);
 });
@@ -151,7 +149,7 @@ test("coins in a wrapper count once for an expectation", (t) => {
 test("no new account has an invisible character in its name, and the admins can replace the old std/account", (t) => {
   const account = standard("std/account");
   const ledger = keyedLedger(3);
-  t.true(ledger.send("eve", publish(standardForRules(account, 3))).ok);
+  t.true(ledger.send("eve", publish(released("account-of-0.3"))).ok);
   t.true(ledger.send("eve", "CreateAccount old\u3164").ok);
   ledger.machine.changeRules(rules4);
   t.regex(ledger.send("eve", signedBy(["ada", "ben"], publish(account))).text, /^Published std\/account/);

@@ -149,7 +149,7 @@ test("a long upgrade pays for the growth of its rows, and a client at its quota 
   t.deepEqual(hashes[0], hashes[1]);
 });
 
-test("the use of a table is its size, and no client exceeds its quota, also across restores", (t) => {
+test("the use of a table is its size, and no client exceeds its quota, also across restores", async (t) => {
   const step = fc.record({
     by: fc.constantFrom("bank", "eve"),
     n: fc.nat(5),
@@ -170,7 +170,7 @@ test("the use of a table is its size, and no client exceeds its quota, also acro
     }
     t.deepEqual(copy.machine.stateHash(), ledger.machine.stateHash());
   });
-  fc.assert(property, seededRuns(8));
+  await fc.assert(property, seededRuns(8));
 });
 
 test("rows from before rules 4 count for nobody", (t) => {

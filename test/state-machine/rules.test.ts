@@ -184,7 +184,7 @@ test("types name values from rules 2 on, and rules 1 refuse their modules as bef
 
 test("unknown rules are reported in one line", (t) => {
   t.is(rulesOf(1), rules1);
-  t.throws(() => rulesOf(7), {
-    message: "the log needs rules 7, and this program knows up to 6: install a newer version of Juno",
+  t.throws(() => rulesOf(8), {
+    message: "the log needs rules 8, and this program knows up to 7: install a newer version of Juno",
   });
 });

@@ -75,7 +75,7 @@ const layers = fc.array(
   { minLength: 1, maxLength: 20, size: "max" },
 );
 
-test("two of three sign for at most 1,000 gas, and one alone does not", (t) => {
+test("two of three sign for at most 1,000 gas, and one alone does not", async (t) => {
   const property = fc.property(layers, fc.nat(25), fc.nat(3), (hostile, ofAnn, ofBob) => {
     const ledger = keyedLedger(newestRules);
     ledger.send("bank", publish(door));
@@ -94,7 +94,7 @@ test("two of three sign for at most 1,000 gas, and one alone does not", (t) => {
     );
     t.regex(sendAs(ledger, [ann], publish("module next\n")), /^Published/);
   });
-  fc.assert(property, seededRuns(12));
+  await fc.assert(property, seededRuns(12));
 });
 
 test("rules 4 free those whom a policy or 17 rotations have locked out", (t) => {
@@ -166,7 +166,7 @@ test("an end user whose keys each name the next signs after 2,000 of them, and r
   t.true(gasOf(sendAs(ledger, ["cy"], alone)) < 500);
 });
 
-test("a check decodes no policy that it cannot pay for, and costs the same whether rows are open or packed", (t) => {
+test("a check decodes no policy that it cannot pay for, and costs the same whether rows are open or packed", async (t) => {
   const part = fc.oneof(
     fc
       .bigInt(0n, 2n ** 80n)
@@ -192,7 +192,7 @@ test("a check decodes no policy that it cannot pay for, and costs the same wheth
     t.is(sendAs(restored, ["bob"], alone), sendAs(ledger, ["bob"], alone));
     return openRows.weight - before;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(policiesOfMembers, (members) => void check(members)),
     seededRuns(8),
   );

@@ -58,7 +58,7 @@ const anyTable = fc.tuple(fc.constantFrom("a", "spent", "z"), anyShape, anyShape
   return rows.map((all) => ({ name, key, value, rows: all }));
 });
 
-test("any values in the result, in events and in rows give the same bytes", (t) => {
+test("any values in the result, in events and in rows give the same bytes", async (t) => {
   const parts = fc.record({
     shapes: fc.constantFrom(namedShapes, labelled),
     result: shaped,
@@ -68,7 +68,7 @@ test("any values in the result, in events and in rows give the same bytes", (t) 
     mark: fc.option(fc.record({ key: valueOfShape({ of: "Bytes" }), value: fc.maxSafeNat() }), { nil: undefined }),
   });
   let written = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(parts, (one) => {
       if (isWrittenAlike(one)) written++;
     }),

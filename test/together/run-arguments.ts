@@ -69,14 +69,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
 }
 
 /** The variables that change what tests do. */
-const testVariables = [
-  "JUNO_SEED",
-  "JUNO_SEARCH",
-  "JUNO_THREADS_LAYOUT",
-  "JUNO_VECTORS",
-  "TEST_ALL_RELEASES",
-  "TEST_UNBUNDLED",
-];
+const testVariables = ["JUNO_SEED", "JUNO_SEARCH", "JUNO_THREADS_LAYOUT", "JUNO_VECTORS", "TEST_UNBUNDLED"];
 
 /** The command that runs only `files`, under the same conditions as a run with these arguments and this environment. */
 export function repeatCommand(

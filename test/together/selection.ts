@@ -22,7 +22,7 @@ export const engineFolders: readonly string[] = ["consensus", "actors", "client"
 
 /** These take longest. They start first, so that no processor is idle at the end. */
 const longest =
-  /\/together\/|\/(history|kill-cycles|liars|mutants|package|bench-(all|faults|ssh|verbs)|flags|mishaps|console|gaps|old-answers|old-copies-mixed|watched-links|benchmarking|going-back|mixed-cluster(-older)?|under-load(-older)?|wrong-checkpoints)\.test\.ts$/;
+  /\/together\/|\/(history|kill-cycles|liars|mutants|package|bench-(all|faults|ssh|verbs)|flags|mishaps|console|gaps|old-answers|old-copies-mixed|watched-links|benchmarking|going-back|mixed-cluster|under-load|wrong-checkpoints)\.test\.ts$/;
 
 export function byStart(a: string, b: string): number {
   // Parts may run on machines with different locales.

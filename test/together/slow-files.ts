@@ -15,7 +15,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "liars/mutators/byzz-fuzz",
       "model/*",
       "mutants/*",
-      "sim/{beside-a-flood,hand-overs,hard-elections,honest-leaders,long-rounds,lost-results,markers,mixed-cores,overload,partial-links,runner,schedules,simulator,stalled-disks,worst-leader}",
+      "sim/{beside-a-flood,hand-overs,hard-elections,honest-leaders,long-rounds,lost-results,markers,overload,partial-links,parts,runner,schedules,simulator,stalled-disks,worst-leader}",
     ],
     together: ["liars/twins/twins", "sim/{broken-links,idle,lying-sources,member-names,silent-nodes,slow-source}"],
   },
@@ -49,8 +49,8 @@ export const areas: Readonly<Record<string, Area>> = {
       "chaos/http-flood",
       "deals/{gateways,mishaps,simulation}",
       "e2e/{gateway,payments,receipt-trust,receipts}",
-      "gateway/{callers,calls,exports,https,keys,lagging,new-gateway,reads,tables,wishes}",
-      "gateway/console/{console,explorer}",
+      "gateway/{callers,calls,exports,https,keys,lagging,listing,new-gateway,other-cluster,reads,tables,typed-calls,wishes}",
+      "gateway/console/{console,explorer,once,reasons}",
       "history/history",
       "kept-history/{gaps,generated,recovery}",
       "pages/clients",
@@ -119,7 +119,7 @@ export const withTools: readonly string[] = [
   "cluster/ops/export/{compose,kubernetes,systemd}",
   "e2e/{bench-against,bench-ssh,bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks,stalled-disks}",
   "gateway/{callers,https}",
-  "gateway/console/{console,explorer}",
+  "gateway/console/{console,explorer,once,reasons}",
   "hopper/tools/editor",
   "ledger/faults/{disk-faults,power-cuts}",
   "monitoring/parts",
@@ -128,9 +128,8 @@ export const withTools: readonly string[] = [
   "pages/experiment",
   "pages/operating-ledger",
   "processes/terminal",
-  "sim/mixed-cores",
   "transport/{nngcat,tls}",
-  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
+  "upgrades/{going-back,mixed-cluster,under-load}",
 ];
 
 /** The quick tier runs these too, with fewer cases. */
@@ -138,7 +137,7 @@ export const inBoth: readonly string[] = ["liars/liars"];
 
 /** These searches and benchmarks have a short form in the slow tier. `--repeats` runs them again, with all their cases (`isLongForm`). */
 export const withLongForm: readonly string[] = [
-  "books/{histories,overlaps}",
+  "books/histories",
   "e2e/bench-{faults,refusals,regions,ssh,sweeps,tools,verbs}",
   "e2e/lasting-loads",
   "liars/liars",
@@ -157,5 +156,4 @@ export const repeats: readonly string[] = [
   "monitoring/healthy-long",
   "package/npm-versions",
   "pages/benchmarking",
-  "upgrades/*-older",
 ];

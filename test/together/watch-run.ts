@@ -65,7 +65,7 @@ export async function watchRun(
   const [code] = await once(child, "exit");
   clearInterval(watch);
   clearTimeout(deadline);
-  for (const until = Date.now() + graceMs; Date.now() < until && processesOf(journal).length > 0; ) await sleep(200);
+  for (const until = Date.now() + graceMs; Date.now() < until && processesOf(journal).length > 0;) await sleep(200);
   const leftBehind = processesOf(journal).filter(({ pid }) => signal(pid, "SIGKILL"));
   for (const { file, command } of leftBehind) flaws.push(`${file} left a process behind: ${command}`);
   process.off("SIGINT", interrupt).off("SIGTERM", interrupt);

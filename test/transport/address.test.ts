@@ -52,7 +52,7 @@ for (const [url, reason] of Object.entries(bad)) {
   });
 }
 
-test("any text is read or refused, and what is read writes and reads back the same", (t) => {
+test("any text is read or refused, and what is read writes and reads back the same", async (t) => {
   const scheme = fc.constantFrom("tcp://", "tls+tcp://", "ipc://", "");
   const host = fc.oneof(
     fc.string(),
@@ -65,8 +65,8 @@ test("any text is read or refused, and what is read writes and reads back the sa
     fc.nat(70_000).map((number) => `:${number}`),
   );
   let read = 0;
-  fc.assert(
-    fc.property(scheme, host, port, (...parts) => {
+  await fc.assert(
+    fc.property(fc.tuple(scheme, host, port), (parts) => {
       const parsed = parseAddress(parts.join(""));
       if (!parsed.ok) return parsed.reason.length > 0;
       read++;

@@ -51,8 +51,8 @@ test("a hello with any byte changed is refused or names another protocol", (t) =
   }
 });
 
-test("garbage is no hello, whatever its length", (t) => {
-  fc.assert(
+test("garbage is no hello, whatever its length", async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
       const known = Object.values(hellos).includes(Buffer.from(bytes).toString("hex"));
       return parseHello(bytes).ok === known;
@@ -69,13 +69,13 @@ test("a frame over TCP is its 64-bit length and its bytes, over ipc a byte 1 bef
   t.is(bytes("ipc"), "0100000000000000026869");
 });
 
-test("any frames in any chunking come out the same, each in memory of its own", (t) => {
+test("any frames in any chunking come out the same, each in memory of its own", async (t) => {
   const body = fc.oneof(
     { weight: 5, arbitrary: fc.uint8Array({ maxLength: 40 }) },
     // Around the copying threshold of the encoder and above the first allocation of the reader.
     { weight: 1, arbitrary: fc.constantFrom(4095, 4096, 4097, 65_536, 65_537, 300_000).map((n) => Buffer.alloc(n, n)) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       framings,
       fc.array(body, { maxLength: 12 }),
@@ -179,8 +179,8 @@ test("frames before the break are given out, and after it nothing is read", (t) 
   t.deepEqual(reader.feed(good), { ok: false, frames: [], reason: "badFrameType" });
 });
 
-test("garbage never throws and never yields a frame above the limit", (t) => {
-  fc.assert(
+test("garbage never throws and never yields a frame above the limit", async (t) => {
+  await fc.assert(
     fc.property(framings, fc.array(fc.uint8Array({ maxLength: 64 }), { maxLength: 8 }), (framing, chunks) => {
       const reader = createFrameReader(framing, 16);
       return chunks.every((chunk) => reader.feed(chunk).frames.every((frame) => frame.length <= 16));

@@ -78,13 +78,13 @@ test("a batch holds at least one frame, and no more than fits", (t) => {
   t.throws(() => outbox.take(10), { message: /before the last one/ });
 });
 
-test("whatever happens, order and counts hold", (t) => {
+test("whatever happens, order and counts hold", async (t) => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant("offer" as const), length: fc.nat(30) }),
     fc.record({ kind: fc.constantFrom("take" as const, "confirm" as const, "rewind" as const), length: fc.nat(40) }),
   );
   const policy = fc.constantFrom("refuseNew" as const, "dropOldest" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(policy, fc.array(step, { maxLength: 200 }), (whenFull, steps) => {
       const limits = { queueBytesMax: 60, queueFramesMax: 6 };
       const outbox = createOutbox(limits, whenFull);

@@ -1,25 +1,22 @@
 /**
  * The files of version 0.1 stay readable: its ledgers audit and replay to the hashes that it gave them, from the genesis and from a
- * checkpoint, today's nodes continue from them, and its client programs run against those (0.1/README.md).
+ * checkpoint, and today's nodes continue from them (0.1/README.md).
  */
-import { spawn } from "node:child_process";
-import { copyFileSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 import { showReceipt } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/replica/state-at.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { decodeOutcome } from "../../hopper/demo/outcome-bytes.ts";
 import { audit, type CommittedCommand } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
+import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { clusterOf, eventually } from "../e2e/cluster-processes.ts";
 import { unpack } from "./unpack.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
 const written = new URL("0.1/", import.meta.url);
 type Expected = { commitIndex: number; logHash: string; stateHash: string; checkpointIndex: number };
 /** The hashes of each node's ledger, by the program that wrote it. */
@@ -75,28 +72,7 @@ test("each node's ledger audits and replays to the hashes that version 0.1 gave 
   }
 });
 
-/** The programs wait for 10 s, which a loaded machine may need for one command. This leaves the limit to the test. */
-const withoutTimeouts = "data:text/javascript,AbortSignal.timeout = () => new AbortController().signal";
-
-/** Runs a client program as that version's page printed it, with today's modules. */
-async function runProgram(layout: ClusterLayout, name: string): Promise<string> {
-  const folder = dirname(layout.dir);
-  copyFileSync(new URL(`${name}.ts.txt`, written), join(folder, `${name}.ts`));
-  const child = spawn(process.execPath, ["--import", withoutTimeouts, `${name}.ts`], {
-    cwd: folder,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on("data", (data: Buffer) => {
-      output += data.toString();
-    });
-  }
-  await new Promise((resolve) => child.once("close", resolve));
-  return output;
-}
-
-test("today's nodes continue from the folders, and serve the client programs of version 0.1", async (t) => {
+test("today's nodes continue from the folders", async (t) => {
   t.timeout(240_000);
   const layout = unpacked(t);
   const cluster = clusterOf(layout);
@@ -117,13 +93,6 @@ test("today's nodes continue from the folders, and serve the client programs of 
   // With a third one they are a quorum.
   cluster.start(2, every);
   await cluster.leader();
-  for (const folder of ["client", "cluster", "hopper"])
-    symlinkSync(join(root, folder), join(dirname(layout.dir), folder));
-  t.regex(await runProgram(layout, "readme-client"), /^at index \d+, say validators \d and \d\n$/);
-  t.regex(
-    await runProgram(layout, "guide-client"),
-    /^\d+ \[ \d, \d \] Success\n## Transaction Log ##\nTransfer 1.0 from Acct1/,
-  );
 
   // An upgrade was under way, and the same publication goes on with it.
   const publication = last.findLast(({ payload }) => decodeContractCommand(payload)?.kind === "publish");

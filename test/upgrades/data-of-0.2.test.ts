@@ -1,8 +1,7 @@
-/** The files and programs of version 0.2 keep working, and its cluster goes on under rules 3 (0.2/README.md). */
-import { spawnSync } from "node:child_process";
-import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+/** The files of version 0.2 keep working, and its cluster goes on under rules 3 (0.2/README.md). */
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
@@ -10,11 +9,10 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
-import { clusterOf } from "../e2e/cluster-processes.ts";
-import { junoIn, printed, startGateway } from "./programs.ts";
+import { clusterOf, eventually } from "../e2e/cluster-processes.ts";
+import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
-const root = join(import.meta.dirname, "../..");
 const dir = unpack(new URL("0.2/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);
 const { commitIndex, logHash, stateHash, bank, alice, keyedIndex } = JSON.parse(
@@ -33,18 +31,6 @@ test.after.always(async () => {
 });
 
 const juno = junoIn.bind(undefined, dir);
-
-/** Runs a program of that version's pages, with today's modules in place of the package. */
-async function runProgram(t: ExecutionContext, name: string, wanted: RegExp, gateway = ""): Promise<void> {
-  const program = name.endsWith(".py") ? "python3" : process.execPath;
-  if (spawnSync(program, ["--version"]).error) return console.log(`${program} is not installed`);
-  const text = readFileSync(new URL(`0.2/${name}.txt`, import.meta.url), "utf8")
-    .replace('"juno-bft"', '"./client/index.ts"')
-    .replace('"juno-bft/http"', '"./sdk/index.ts"')
-    .replaceAll("http://localhost:10300", gateway);
-  writeFileSync(join(dirname(dir), name), name.endsWith(".py") ? text : `${text}console.log("the end");`);
-  await printed(dir, t, [program, name], wanted);
-}
 
 test.serial("the log replays to the outcomes and hashes that version 0.2 gave it", async (t) => {
   const { genesis, clusterId } = founding.value;
@@ -74,22 +60,15 @@ test.serial("its archive and backups audit, answer queries, and make a new node"
   await juno(t, 0, "restore", at("backup-pruned.sqlite"), "--host", "127.0.0.1");
 });
 
-test.serial("nodes and gateway continue from its folders, and serve the programs of its pages", async (t) => {
+test.serial("nodes and gateway continue from its folders", async (t) => {
   t.timeout(240_000);
   for (const node of [0, 1, 2])
     cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_THREADS_LAYOUT: "single" });
   await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
-  for (const folder of ["client", "cluster", "state-machine", "sdk"])
-    symlinkSync(join(root, folder), join(dirname(dir), folder));
-  await runProgram(t, "readme-client.mjs", /^at index \d+, say validators \d and \d: Success.*the end/s);
-  await runProgram(t, "guide-client.mjs", /^the end/);
   const url = await startGateway(dir, t);
-  await runProgram(t, "api-send.py", /^Created Account: "Python"/, url);
-  await runProgram(t, "api-client.mjs", /CreateAccount JavaScript/, url);
-  await runProgram(t, "api-follow.py", /^1 CreateAccount Acct1\n.*CreateAccount JavaScript/s, url);
+  await eventually(url, async () => (await fetch(`${url}/readyz`)).ok || undefined);
   const repeat = { method: "POST", headers: { "Idempotency-Key": "order 17" }, body: "AdjustAccount Acct1 5%1" };
   t.like(await (await fetch(`${url}/v1/commands?wait=30`, repeat)).json(), { ok: true, index: keyedIndex });
-  await runProgram(t, "guide-modules.ts", /^\d+ \[ \d, \d \] Success.*the end/s);
 });
 
 test.serial("rules 3 stop the module that steals, and keep balances, rows and callers", async (t) => {

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test, { type ExecutionContext } from "ava";
@@ -9,10 +9,9 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { checkReplay } from "./check-replay.ts";
-import { junoIn, printed, startGateway } from "./programs.ts";
+import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
-const root = join(import.meta.dirname, "../..");
 const dir = unpack(new URL("0.4/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);
 const read = (name: string) => readFileSync(at(name), "utf8");
@@ -58,32 +57,12 @@ async function checkBooks(t: ExecutionContext): Promise<void> {
   const statement = await books("statement", "trade", "Assets:Bank", "--month", "2026-02", "-o", "csv");
   t.is(withoutIndex(statement), withoutIndex(read("statement.csv")));
   t.is(await books("balances", "trade", "-o", "csv"), read("balances.csv").trim());
-  t.regex(await juno(t, 0, "books", "import", "trade", at("postings.csv")), /0 new, 7 already in the book, 0 refused/);
+  t.regex(
+    await juno(t, 0, "books", "import", "trade", at("postings.csv"), "--check"),
+    /0 new, 6 already in the book, 1 reversed/,
+  );
   writeFileSync(at("again.json"), await books("receipt", "trade", "PAY-1"));
-  t.regex(await juno(t, 0, "verify", at("again.json"), "--strict"), /Pays BILL-2/);
-}
-
-/** Runs the programs of that version's pages, with today's modules in place of the package. */
-async function checkPrograms(t: ExecutionContext, east: string): Promise<void> {
-  const write = (name: string, text: string) =>
-    writeFileSync(
-      at(`../${name}`),
-      text
-        .replace('"juno-bft"', '"./client/index.ts"')
-        .replace('"juno-bft/http"', '"./sdk/index.ts"')
-        .replace("http://127.0.0.1:10301", east),
-    );
-  for (const folder of ["client", "sdk"]) symlinkSync(join(root, folder), at(`../${folder}`));
-  write("supply.ts", read("supply-types.ts.txt"));
-  for (const [name, wanted] of Object.entries({
-    "deals-fund.mjs": /^the end/,
-    // Twice 50,000, less 24,000 for the tea and 800 for the rice, and the 70 of this program.
-    "readme-pay.mjs": /^Paid at index.*main: 75270 USD.*the end/s,
-    "deals-sell.ts": /^terms.txt\nthe end/,
-  })) {
-    write(name, `${readFileSync(new URL(`0.4/${name}.txt`, import.meta.url))}console.log("the end");`);
-    await printed(dir, t, ["env", `TOKEN=${callers.seller.token}`, process.execPath, name], wanted);
-  }
+  t.regex(await juno(t, 0, "verify", at("again.json")), /Pays BILL-2/);
 }
 
 test.serial("the log replays to the outcomes and hashes that version 0.4 gave it, and its backup audits", async (t) => {
@@ -102,36 +81,43 @@ test.serial("its past receipts and its disclosure verify", async (t) => {
     t.regex(await juno(t, 0, "verify", at(`receipts/${name}.json`)), wanted);
 });
 
-test.serial("nodes, books, callers, deals and the mirror continue from its files, also under rules 5", async (t) => {
-  t.timeout(360_000);
-  // The quorum needs node1.
-  t.regex(read("node1/key.pem"), /BEGIN ENCRYPTED PRIVATE KEY/);
-  for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });
-  await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
-  const [north = "", east = ""] = await startGateways(t);
-  t.like((await askAt(`${north}/v1/entries?from=1&limit=${entries.length}&text=1&typed=1`)).entries, entries);
-  await checkBooks(t);
-  for (const { token, index } of [callers.shop, callers.seller])
-    t.like(await askAt(`${east}/v1/commands`, { token, key: "order 17", body: "AdjustAccount Acct1 5%1" }), { index });
-  t.like(await askAt(`${east}/v1/accounts`, { token: callers.shop.token }), { status: 403 });
-  t.is(await asParty(t, "east", "get", deal, "rice.txt"), read("rice.txt").trim());
-  t.regex(await asParty(t, "east", "show", deal), /document {2}erased.*paid +24000/s);
-  using deals = new DatabaseSync(at("east/data/deals.sqlite"), { readOnly: true, timeout: 60_000 });
-  t.truthy(deals.prepare("SELECT 1 FROM card_names WHERE deal = ?").get(deal), "its names keep their meaning");
+test.serial(
+  "a stopped cluster of 0.4 starts whole: nodes, books, callers, deals and the mirror, also under rules 5",
+  async (t) => {
+    t.timeout(360_000);
+    // The quorum needs node1.
+    t.regex(read("node1/key.pem"), /BEGIN ENCRYPTED PRIVATE KEY/);
+    for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });
+    await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
+    const [north = "", east = ""] = await startGateways(t);
+    t.like((await askAt(`${north}/v1/entries?from=1&limit=${entries.length}&text=1&typed=1`)).entries, entries);
+    await checkBooks(t);
+    for (const { token, index } of [callers.shop, callers.seller])
+      t.like(await askAt(`${east}/v1/commands`, { token, key: "order 17", body: "AdjustAccount Acct1 5%1" }), {
+        index,
+      });
+    t.like(await askAt(`${east}/v1/accounts`, { token: callers.shop.token }), { status: 403 });
+    t.is(await asParty(t, "east", "get", deal, "rice.txt"), read("rice.txt").trim());
+    t.regex(await asParty(t, "east", "show", deal), /document {2}erased.*paid +24000/s);
+    using deals = new DatabaseSync(at("east/data/deals.sqlite"), { readOnly: true, timeout: 60_000 });
+    t.truthy(deals.prepare("SELECT 1 FROM card_names WHERE deal = ?").get(deal), "its names keep their meaning");
 
-  const lists = join(import.meta.dirname, "0.4/modules/lists.hop");
-  const gasOfLists = async () =>
-    Number(/for (\d+) gas/.exec(await juno(t, 0, "contract", "call", lists, "go(100)"))?.[1]);
-  const before = await gasOfLists();
-  await juno(t, 0, "rules", "5", "--force");
-  t.true((await gasOfLists()) > before);
-  const limit = 'purse[Unit(@east, "USD"), main(@east)] >= -800';
-  t.regex(await asParty(t, "east", "call", deal, 'buy("rice", @east, 1)', "--expect", limit), /paid +800 "USD"/);
-  await checkPrograms(t, east);
-  await checkBooks(t);
+    const lists = join(import.meta.dirname, "0.4/modules/lists.hop");
+    const gasOfLists = async () =>
+      Number(/for (\d+) gas/.exec(await juno(t, 0, "contract", "call", lists, "go(100)"))?.[1]);
+    const before = await gasOfLists();
+    await juno(t, 0, "rules", "5", "--force");
+    t.true((await gasOfLists()) > before);
+    const limit = 'purse[Unit(@east, "USD"), main(@east)] >= -800';
+    t.regex(
+      await asParty(t, "east", "call", deal, 'buy("rice", @east, 1)', "--after", "3", "--expect", limit),
+      /paid +800 "USD"/,
+    );
+    await checkBooks(t);
 
-  await stdoutOf(t, "mirror", at("mirror.sqlite"), "--gateway", north, "--once");
-  using mirror = new DatabaseSync(at("mirror.sqlite"), { readOnly: true });
-  t.like(mirror.prepare('SELECT count(*) AS n FROM "lists.Stored"').get(), { n: 3 });
-  await cluster.agreement();
-});
+    await stdoutOf(t, "mirror", at("mirror.sqlite"), "--gateway", north, "--once");
+    using mirror = new DatabaseSync(at("mirror.sqlite"), { readOnly: true });
+    t.like(mirror.prepare('SELECT count(*) AS n FROM "lists.Stored"').get(), { n: 3 });
+    await cluster.agreement();
+  },
+);

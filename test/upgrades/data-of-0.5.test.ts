@@ -24,12 +24,12 @@ test.serial(
 test.serial("a book with an undone import replays, and keeps its history across a recovery", async (t) => {
   const origin = folder(t, "0.5/origin");
   await checkReplay(origin, t);
-  t.regex(await junoIn(origin, t, 0, "verify", join(origin, "receipt.json"), "--strict"), /Undoes INV-3/);
+  t.regex(await junoIn(origin, t, 0, "verify", join(origin, "receipt.json")), /Undoes INV-3/);
 
   const dir = folder(t, "0.5/recovered");
   const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
   await checkHashes(t, dir);
-  t.regex(await juno("verify", join(dir, "receipt.json"), "--strict"), /INV-4/);
+  t.regex(await juno("verify", join(dir, "receipt.json")), /INV-4/);
   await resume(t, dir, [JSON.parse(read(dir, "entries.json"))]);
   const statement = () => juno("books", "statement", "trade", "Assets:Bank", "--month", "2026-02", "-o", "csv");
   t.is(withoutIndex(await statement()), withoutIndex(read(dir, "statement.csv")));

@@ -1,7 +1,9 @@
 import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { openClient } from "../../client/open-client.ts";
 import { loadForReplay } from "../../config/files/application-file.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
@@ -43,7 +45,7 @@ test.serial(
     const dir = folder(t, "0.6/history");
     const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
     await checkHashes(t, dir);
-    t.regex(await juno("verify", join(dir, "receipt.json"), "--strict"), /INV-2/);
+    t.regex(await juno("verify", join(dir, "receipt.json")), /INV-2/);
 
     moveArchives(join(dir, "node0/data"));
     const url = await resume(t, dir, JSON.parse(read(dir, "pages.json")));
@@ -74,26 +76,23 @@ test.serial(
   },
 );
 
-test.serial(
-  "a misleading module gets a warning under rules 5, is listed for rules 6, and then runs as before",
-  async (t) => {
-    const dir = folder(t, "0.6/history");
-    const juno = (code: number, ...args: string[]) => junoIn(dir, t, code, ...args, ...patient);
-    const publish = (code: number, path: string) => {
-      const file = join(dir, `${path}.hop`);
-      writeFileSync(file, `module ${path}\ntable t : Nat => Nat\ncommand add () = put t[0] = get t[0] or 0 + 5\n`);
-      return juno(code, "contract", "publish", file);
-    };
-    await resume(t, dir, JSON.parse(read(dir, "pages.json")));
-    t.regex(await publish(0, "points"), /points\.hop:3:41: warning: this `\+` is part of the default/);
-    await juno(0, "contract", "call", "points", "add()");
-    t.regex(
-      await juno(0, "rules", "6", "--check"),
-      /^points keeps running, but its next version has to fix this\. 3:41/m,
-    );
-    await juno(0, "rules", "6");
-    await juno(0, "contract", "call", "points", "add()");
-    t.regex(await juno(0, "contract", "query", "points", "get t[0]"), /^5\b/);
-    t.regex(await publish(1, "other"), /hint: write `\(x or a\) \+ b`/);
-  },
-);
+test.serial("a misleading module of rules 5 is listed for rules 7, and then runs as before", async (t) => {
+  const dir = folder(t, "0.6/history");
+  const juno = (code: number, ...args: string[]) => junoIn(dir, t, code, ...args, ...patient);
+  const source = "module points\ntable t : Nat => Nat\ncommand add () = put t[0] = get t[0] or 0 + 5\n";
+  const file = join(dir, "points.hop");
+  writeFileSync(file, source);
+  await resume(t, dir, JSON.parse(read(dir, "pages.json")));
+  t.regex(await juno(1, "contract", "publish", file), /points\.hop:3:41: error: this `\+` is part of the default/);
+  await using client = accepted(await openClient({ dir }, {})).client;
+  await client.send(encodeContractCommand({ kind: "publish", path: "points", source }));
+  await juno(0, "contract", "call", "points", "add()");
+  t.regex(
+    await juno(0, "rules", "7", "--check"),
+    /^points keeps running, but its next version has to fix this\. 3:41/m,
+  );
+  await juno(0, "rules", "7");
+  await juno(0, "contract", "call", "points", "add()");
+  t.regex(await juno(0, "contract", "query", "points", "get t[0]"), /^5\b/);
+  t.regex(await juno(0, "contract", "publish", file), /^Published already/);
+});

@@ -10,10 +10,7 @@ test.serial("a log in which 0.7 changed from rules 5 to 6 replays to the same ou
   await checkReplay(dir, t);
   await junoIn(dir, t, 0, "audit", join(dir, "backup.sqlite"));
   for (const reference of ["INV-1", "INV-2", "INV-3"])
-    t.regex(
-      await junoIn(dir, t, 0, "verify", join(dir, `receipt-${reference}.json`), "--strict"),
-      new RegExp(reference),
-    );
+    t.regex(await junoIn(dir, t, 0, "verify", join(dir, `receipt-${reference}.json`)), new RegExp(reference));
 });
 
 test.serial("a node and a gateway of 0.7 continue under rules 6, with the modules of rules 5", async (t) => {

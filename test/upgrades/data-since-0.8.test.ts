@@ -3,23 +3,25 @@ import { join } from "node:path";
 import test from "ava";
 import { crashLoopWarning, recordStart } from "../../cluster/files/starts-file.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { openDatabase } from "../../ledger/sqlite.ts";
+import { inForceAt, readConfigurations } from "../../ledger/store/configuration-rows.ts";
+import { readTermProof } from "../../ledger/store/term-proof-row.ts";
+import { loadEngine } from "../../pools/engine.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, oneThread } from "../e2e/cluster-processes.ts";
 import { checkReplay } from "./check-replay.ts";
 import { junoIn } from "./programs.ts";
 import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";
 
-for (const version of ["0.8", "0.9", "0.10", "0.11", "0.12"]) {
+for (const version of ["0.8", "0.9", "0.10", "0.11", "0.12", "0.13"]) {
   test.serial(`a log of ${version} replays to the same outcomes and hashes`, async (t) => {
     const dir = folder(t, `${version}/cluster`);
     await checkHashes(t, dir);
     await checkReplay(dir, t);
     await junoIn(dir, t, 0, "audit", join(dir, "backup.sqlite"));
     for (const reference of ["INV-1", "INV-2"])
-      t.regex(
-        await junoIn(dir, t, 0, "verify", join(dir, `receipt-${reference}.json`), "--strict"),
-        new RegExp(reference),
-      );
+      t.regex(await junoIn(dir, t, 0, "verify", join(dir, `receipt-${reference}.json`)), new RegExp(reference));
   });
 
   test.serial(
@@ -84,4 +86,13 @@ test.serial("the crashes that 0.11 has recorded count for an hour", (t) => {
   t.deepEqual(restarts, [second, third, third + 1000]);
   t.regex(crashLoopWarning(restarts, third + 1000) ?? "", /at least 3 times/);
   t.is(crashLoopWarning(restarts, second + 3_600_000), undefined);
+});
+
+test.serial("the proof of its term that 0.13 has stored is valid", async (t) => {
+  const dir = folder(t, "0.13/cluster");
+  const { genesis, clusterId } = accepted(readGenesisFile(join(dir, "genesis.json")));
+  const { verify } = await loadEngine("simd");
+  using db = openDatabase(join(dir, "node0/data/ledger.sqlite"), "write");
+  const inForce = inForceAt(accepted(readConfigurations(db, genesis, clusterId, verify)), Infinity);
+  t.truthy(readTermProof(db, inForce, verify));
 });

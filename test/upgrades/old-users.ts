@@ -98,9 +98,13 @@ export async function startDeal({
     old.sdk.openLedger(url, { token: readFileSync(at(`${client}/deals/token`), "utf8").trim() }).deals.get(id);
   const [seller, buyer] = [await dealAt(north, "client3"), await dealAt(east, "client1")];
   const attach = [{ name: "terms.txt", content: "Delivery within ten days." }];
-  const offer = () => seller.send({ command: 'offer("tea", Order(@east, @north, Unit(@east, "USD"), 8))' }, { attach });
-  const buy = () =>
-    buyer.send({ command: 'buy("tea", @east, 1)', expect: ['purse[Unit(@east, "USD"), main(@east)] >= -8'] });
+  const offer = (after: number) =>
+    seller.send({ command: 'offer("tea", Order(@east, @north, Unit(@east, "USD"), 8))' }, { attach, after });
+  const buy = (after: number) =>
+    buyer.send(
+      { command: 'buy("tea", @east, 1)', expect: ['purse[Unit(@east, "USD"), main(@east)] >= -8'] },
+      { after },
+    );
   const step = async (round: number): Promise<DealStep> => {
     const [deal, send] = round % 2 === 0 ? [seller, offer] : [buyer, buy];
     // A gateway that was down may still lack its partner's step, and the call would be stale.
@@ -112,7 +116,7 @@ export async function startDeal({
           .catch(() => undefined)
       )?.value ?? undefined;
     await eventually(`step ${round}`, hasRead, 120_000);
-    return whenAvailable(send);
+    return whenAvailable(() => send(round));
   };
   return { id, ...repeat(1_000, step) };
 }

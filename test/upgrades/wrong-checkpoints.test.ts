@@ -1,4 +1,4 @@
-/** The ways on for sole validators that certified a checkpoint with rows twice (docs/operating/upgrading.md, Wrong checkpoints). */
+/** The ways on for sole validators that certified a checkpoint with rows twice (docs/operating/recovery.md, Wrong checkpoints). */
 import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";

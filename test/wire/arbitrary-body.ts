@@ -1,5 +1,6 @@
 /** Any valid body of any kind, with a liking for the limits of its numbers. */
 
+import { frameBytesMax } from "../../wire/limits.ts";
 import type {
   Body,
   BodyCase,
@@ -128,6 +129,16 @@ export const arbitraryBodies: { readonly [Case in BodyCase]: Arbitrary<Body> } =
     .map((value) => ({ $case: "queryResponse", value })),
   relay: fc.record({ node, commands }).map((value) => ({ $case: "relay", value })),
   appendEntries,
+  part: fc
+    .record({
+      term,
+      leader: node,
+      lastIndex: indexOrNone,
+      frameBytes: fc.nat(frameBytesMax),
+      holders: fc.uint8Array({ maxLength: 8 }),
+      root: hash,
+    })
+    .map((value) => ({ $case: "part", value })),
   appendEntriesResponse: vote.map((value) => ({ $case: "appendEntriesResponse", value })),
   nack: fc
     .record({ term: termOrNone, node, lastIndex: indexOrNone, lastHash: hash, commitIndex: indexOrNone })

@@ -121,6 +121,17 @@ export const bodies: readonly Body[] = [
       proof: { $case: "timeout", value: timeoutCertificateOf(term) },
     },
   },
+  {
+    $case: "part",
+    value: {
+      term,
+      leader: node,
+      lastIndex: 300 as LogIndex,
+      frameBytes: 70_000,
+      holders: Uint8Array.of(0b1011),
+      root: new Uint8Array(32).fill(7),
+    },
+  },
 ];
 
 /** The body of that kind. */

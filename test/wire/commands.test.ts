@@ -51,12 +51,12 @@ function agree(t: ExecutionContext, bytes: Uint8Array): boolean {
 
 const command = commandOf(7, 300, Buffer.from("transfer(Acct1->Acct2, 1%1)"));
 
-test("it reads what open reads: any client, request and payload", (t) => {
+test("it reads what open reads: any client, request and payload", async (t) => {
   const ids = fc.oneof(fc.constantFrom(0, 1, 127, 128, 0xffff_ffff), fc.nat(0xffff_ffff));
   const requests = fc.oneof(fc.constantFrom(1, 127, 128, 2 ** 53 - 1), fc.integer({ min: 1, max: 2 ** 53 - 1 }));
   const payloads = fc.uint8Array({ maxLength: 400 });
   const signature = new Uint8Array(64).fill(3);
-  fc.assert(
+  await fc.assert(
     fc.property(ids, requests, payloads, (client, request, payload) => {
       const who = client === 0 ? [] : scalar(1, client);
       const signer = client === 0 ? [] : scalar(3, client);
@@ -137,8 +137,8 @@ const ids = fc.oneof(fc.constantFrom(0, 1, 127, 128, 0xffff_ffff), fc.nat(0xffff
 const requests = fc.oneof(fc.constantFrom(1, 127, 128, 2 ** 32, 2 ** 53 - 1), fc.integer({ min: 1, max: 2 ** 53 - 1 }));
 const payloads = fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.constantFrom(new Uint8Array(65_536).fill(7)));
 
-test("commands written by hand are byte for byte what the schema's codec makes", (t) => {
-  fc.assert(
+test("commands written by hand are byte for byte what the schema's codec makes", async (t) => {
+  await fc.assert(
     fc.property(ids, requests, payloads, (id, number, payload) => {
       const [client, request] = [id as ClientId, number as RequestId];
       // In place of a signature stand the signed bytes.
@@ -163,8 +163,8 @@ test("the signature is over the signed bytes and nothing else", (t) => {
 const signature = new Uint8Array(64).fill(3);
 
 for (const kind of Object.keys(domainOf) as BodyCase[]) {
-  test(`${kind}: in place it is the same message`, (t) => {
-    fc.assert(
+  test(`${kind}: in place it is the same message`, async (t) => {
+    await fc.assert(
       fc.property(arbitraryBodies[kind], (body) => {
         const { whole, inPlace } = openedBothWays(
           encodeEnvelope(encodeSigned(cluster, senderOf(body), body), signature),

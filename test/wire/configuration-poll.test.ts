@@ -111,7 +111,7 @@ function requestTimes({ genesis, cluster, answers }: ReturnType<typeof clusterOf
   return asked;
 }
 
-test("slow answers cause further requests only until the first of them arrive", (t) => {
+test("slow answers cause further requests only until the first of them arrive", async (t) => {
   const delays = fc.array(fc.integer({ min: 0, max: 15_000 }), { minLength: 1, maxLength: 4 });
   const property = fc.property(fc.integer({ min: 1, max: 64 }), delays, (nodes, delaysMs) => {
     const cluster = clusterOf(nodes);
@@ -119,5 +119,5 @@ test("slow answers cause further requests only until the first of them arrive", 
     const further = slow.length - requestTimes(cluster, [0]).length;
     return further <= Math.ceil(Math.max(...delaysMs) / 1000) && slow.filter((at) => at >= 60_000).length <= 9;
   });
-  t.notThrows(() => fc.assert(property, { ...seededRuns(15), examples: [[16, [1500]]] }));
+  await t.notThrowsAsync(fc.assert(property, { ...seededRuns(15), examples: [[16, [1500]]] }));
 });

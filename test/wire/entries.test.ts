@@ -53,8 +53,8 @@ const range = fc
   .tuple(fc.nat({ max: 12 }), fc.nat({ max: 12 }))
   .map(([a, b]): [number, number] => [Math.min(a, b), Math.max(a, b)]);
 
-test("a slice has just its rows, in columns of its own over the same bytes", (t) => {
-  fc.assert(
+test("a slice has just its rows, in columns of its own over the same bytes", async (t) => {
+  await fc.assert(
     fc.property(range, ([from, to]) => {
       const part = sliceEntries(whole, from, to);
       t.deepEqual(rowsOf(part), all.slice(from, to));
@@ -69,8 +69,8 @@ test("a slice has just its rows, in columns of its own over the same bytes", (t)
   t.is(sliceEntries(whole, 0, 12), whole);
 });
 
-test("a slice of a slice is a slice", (t) => {
-  fc.assert(
+test("a slice of a slice is a slice", async (t) => {
+  await fc.assert(
     fc.property(range, range, ([from, to], [a, b]) => {
       const [start, end] = [Math.min(a, to - from), Math.min(b, to - from)];
       const part = sliceEntries(sliceEntries(whole, from, to), start, end);
@@ -79,10 +79,10 @@ test("a slice of a slice is a slice", (t) => {
   );
 });
 
-test("gathered rows of several runs are the same rows, in the order asked for, in memory of their own", (t) => {
+test("gathered rows of several runs are the same rows, in the order asked for, in memory of their own", async (t) => {
   const halves = [sliceEntries(whole, 0, 6), sliceEntries(whole, 6, 12)];
   const row = fc.nat({ max: 11 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(row, fc.nat(4)), { maxLength: 15 }), (runs) => {
       const rows = runs.flatMap(([first, more]) => Array.from({ length: more + 1 }, (_, i) => (first + i) % 12));
       const some = rows.map((i) => ({ entries: (i < 6 ? halves[0] : halves[1]) ?? whole, row: i % 6 }));
@@ -112,9 +112,9 @@ const hashes = new Uint8Array(12 * 32);
 for (let i = 0; i < 12; i++) hashes.set(digest(i), i * 32);
 const segment: Segment = { first: 101 as LogIndex, entries: whole, hashes };
 
-test("a part of a segment holds the entries of its indexes, with their hashes", (t) => {
+test("a part of a segment holds the entries of its indexes, with their hashes", async (t) => {
   const index = fc.integer({ min: 101, max: 112 });
-  fc.assert(
+  await fc.assert(
     fc.property(index, index, (a, b) => {
       const [from, to] = [Math.min(a, b) as LogIndex, Math.max(a, b) as LogIndex];
       const part = sliceSegment(segment, from, to);

@@ -97,8 +97,8 @@ test("another form of the same genesis is refused", (t) => {
   t.deepEqual(decodeGenesis(Uint8Array.of(0x0a, 1, 0xff, ...bytes.subarray(name.length))), { ok: false, reason });
 });
 
-test("random bytes are no genesis, and never throw", (t) => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => !decodeGenesis(bytes).ok));
+test("random bytes are no genesis, and never throw", async (t) => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => !decodeGenesis(bytes).ok));
   t.pass();
 });
 

@@ -41,7 +41,7 @@ test("the golden vectors are what the code makes of the plain inputs", (t) => {
 
 test("there is a golden vector of every kind of message", (t) => {
   const kinds: string[] = Object.keys(domainOf);
-  t.is(kinds.length, 23);
+  t.is(kinds.length, 24);
   t.deepEqual(golden.messages.map((message) => message.kind).toSorted(), kinds.toSorted());
 });
 

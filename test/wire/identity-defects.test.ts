@@ -29,7 +29,7 @@ function isLetThrough(body: Body): boolean {
 
 test("the honest messages that the lies below are made of are let through", (t) => {
   t.is(clientsBodies.length, 7);
-  t.is(nodesBodies.length, 16);
+  t.is(nodesBodies.length, 17);
   for (const body of bodies) t.true(isLetThrough(body), body.$case);
 });
 

@@ -97,7 +97,7 @@ test("the roots of the latest entries stay known while the rings turn", (t) => {
 test("the hashing thread gives the same roots, with runs and outcomes of any length", async (t) => {
   const [plain, helped] = [createRecentTree(first), createRecentTree(first)];
   beginLeaves(helped, 1_000, (queue) => {
-    const worker = startHasher("test", queue);
+    const worker = startHasher("test", queue, t.fail);
     t.teardown(async () => void (await worker.terminate()));
   });
   while (helped.queue !== undefined && !isRunning(helped.queue)) await setTimeout(10);
@@ -109,7 +109,7 @@ test("the hashing thread gives the same roots, with runs and outcomes of any len
     isRead: fc.boolean(),
   });
   let queued = 0;
-  for (const { count, long, isRead } of fc.sample(run, seededRuns(40))) {
+  for (const { count, long, isRead } of await fc.sample(run, seededRuns(40))) {
     beginLeaves(helped, count);
     if (helped.isQueueing) queued++;
     for (let i = 0; i < count; i++) {

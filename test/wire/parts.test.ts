@@ -76,8 +76,8 @@ const results = fc.array(
   { maxLength: 8 },
 );
 
-test("results made once are byte for byte what the schema's codec makes", (t) => {
-  fc.assert(
+test("results made once are byte for byte what the schema's codec makes", async (t) => {
+  await fc.assert(
     fc.property(id, id, results, fc.boolean(), (node, client, list, leading) => {
       const room = list.reduce((sum, { outcome: bytes }) => sum + bytes.length + resultBytesOver, 0);
       const encoded = new Uint8Array(room);
@@ -103,8 +103,8 @@ test("results made once are byte for byte what the schema's codec makes", (t) =>
 const publicKey = publicKeyOf(seedOfNode(0));
 
 for (const kind of Object.keys(domainOf) as BodyCase[]) {
-  test(`${kind}: what is written is read, byte for byte the same when written again`, (t) => {
-    fc.assert(
+  test(`${kind}: what is written is read, byte for byte the same when written again`, async (t) => {
+    await fc.assert(
       fc.property(arbitraryBodies[kind], (body) => {
         const signed = encodeSigned(cluster, senderOf(body), body);
         const signature = engine.sign(signed, seedOfNode(0));

@@ -89,7 +89,7 @@ function reader() {
   const changes = createProvenChanges(sha256, checksFor(cluster), inForceAtFirst(genesis, cluster));
   /** Asks a node as readers do. */
   const ask = (log: ChangeLog, id: number) => {
-    for (let from: LogIndex | undefined = askFrom(changes); from !== undefined; )
+    for (let from: LogIndex | undefined = askFrom(changes); from !== undefined;)
       from = receiveProofs(changes, id as NodeId, answer(log, id, from))?.askAgainFrom;
   };
   const newest = () => changes.newest.inForce;

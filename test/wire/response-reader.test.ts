@@ -52,12 +52,12 @@ function resultOf(request: number, index: number, outcome: Uint8Array): Result {
   return { request: request as RequestId, index: index as LogIndex, outcome };
 }
 
-test("it reads what open reads: any ids, results and outcomes", (t) => {
+test("it reads what open reads: any ids, results and outcomes", async (t) => {
   const ids = fc.oneof(fc.constantFrom(0, 1, 127, 128, 0xffff_ffff), fc.nat(0xffff_ffff));
   const numbers = fc.oneof(fc.constantFrom(0, 1, 127, 128, 2 ** 53 - 1), fc.maxSafeNat());
   const result = fc.tuple(numbers, numbers, fc.uint8Array({ maxLength: 200 })).map((parts) => resultOf(...parts));
   const results = fc.array(result, { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(ids, ids, results, fc.boolean(), (node, client, rows, leading) => {
       t.true(agree(t, answer(node, client, rows, leading)));
     }),

@@ -75,8 +75,8 @@ test("every flipped bit of a vote is refused by the engine that nodes use", (t) 
   t.pass();
 });
 
-test("random bytes are refused with a reason, and never throw", (t) => {
-  fc.assert(
+test("random bytes are refused with a reason, and never throw", async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500 }), (bytes) => {
       const result = open(bytes, cluster);
       return !result.ok && result.reason.length > 0;
@@ -112,8 +112,8 @@ function edited(bytes: Uint8Array, edits: readonly Edit[]): Uint8Array {
 const edits = fc.array(edit, { minLength: 1, maxLength: 3 });
 const shortBody: fc.Arbitrary<Body> = arbitraryBody.filter((body) => encodeSigned(cluster, 0, body).length < 1500);
 
-test("a frame edited at random never throws, and is refused where it differs", (t) => {
-  fc.assert(
+test("a frame edited at random never throws, and is refused where it differs", async (t) => {
+  await fc.assert(
     fc.property(fc.constantFrom(...bodies), edits, (body, some) => {
       const frame = frameOf(body);
       const other = edited(frame, some);
@@ -124,9 +124,9 @@ test("a frame edited at random never throws, and is refused where it differs", (
   t.pass();
 });
 
-test("whatever is opened has the one form that encoding its meaning gives", (t) => {
+test("whatever is opened has the one form that encoding its meaning gives", async (t) => {
   let openedCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(shortBody, edits, (body, some) => {
       // Any signature does: the form is what is asked for, and it is judged first.
       const signed = edited(encodeSigned(cluster, senderOf(body), body), some);

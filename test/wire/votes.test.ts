@@ -42,17 +42,17 @@ test("all statements differ from each other", (t) => {
   t.is(new Set(all.map(hexOf)).size, 16);
 });
 
-test("a certificate is written as the schema's codec writes it", (t) => {
-  fc.assert(
+test("a certificate is written as the schema's codec writes it", async (t) => {
+  await fc.assert(
     fc.property(arbitraryCertificate, (certificate) => {
       t.deepEqual(encodeCertificate(certificate), CertificateCodec.encode(certificate).finish());
     }),
   );
 });
 
-test("endorsements are those of the lowest nodes, each once, in ascending order", (t) => {
+test("endorsements are those of the lowest nodes, each once, in ascending order", async (t) => {
   const node = fc.nat({ max: 2 ** 32 - 1 }).map((id) => id as NodeId);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(node, { maxLength: 64 }), fc.integer({ min: 1, max: 64 }), (nodes, quorum) => {
       const signatures = new Map(nodes.map((id) => [id, new Uint8Array(64).fill(id) as Signature]));
       const endorsements = endorsementsOf(signatures, quorum);
@@ -77,8 +77,8 @@ function agree(t: ExecutionContext, frame: Uint8Array): boolean {
 }
 
 for (const kind of ["appendEntriesResponse", "commitVote"] as const) {
-  test(`${kind}: written as the schema's codec writes it, and read again`, (t) => {
-    fc.assert(
+  test(`${kind}: written as the schema's codec writes it, and read again`, async (t) => {
+    await fc.assert(
       fc.property(arbitraryBodies[kind], (body) => {
         const vote = body as PointVoteBody;
         const signer = senderOf(vote);

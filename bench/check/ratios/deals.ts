@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { readTokenFile } from "../../../cluster/http/guards.ts";
 import { freePorts } from "../../../cluster/ops/init/free-ports.ts";
 import { dealFolderOf, readGatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
 import { dealOf } from "../../../sdk/deals.ts";
@@ -30,8 +31,8 @@ export const dealRatios: RatioGroup = {
       signal: session.signal,
     });
     await using gateways = new AsyncDisposableStack();
-    const { url, token, openDeal } = await startParties(cluster, gateways);
-    const ledger = openLedger(url);
+    const { url, token, gatewayToken, openDeal } = await startParties(cluster, gateways);
+    const ledger = openLedger(url, gatewayToken === undefined ? {} : { token: gatewayToken });
     const { principal: buyer, partners } = await openLedger(url, { token }).deals.party();
     const seller = at(partners, 0).principal;
     const u = { issuer: buyer, code: "BENCH" };
@@ -71,11 +72,17 @@ export const dealRatios: RatioGroup = {
   },
 };
 
+type Buyer = {
+  readonly url: string;
+  /** Allows only deals. */
+  readonly token: string;
+  /** A new gateway has one on other systems than Linux. */
+  readonly gatewayToken: string | undefined;
+  readonly openDeal: () => Promise<string>;
+};
+
 /** The cluster's gateway is the buyer. A second one, with the cluster's first client, is the seller. */
-async function startParties(
-  { layout, signal }: BenchCluster,
-  gateways: AsyncDisposableStack,
-): Promise<{ readonly url: string; readonly token: string; readonly openDeal: () => Promise<string> }> {
+async function startParties({ layout, signal }: BenchCluster, gateways: AsyncDisposableStack): Promise<Buyer> {
   const juno = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, [junoEntry(), ...args], { cwd: layout.dir, signal })).stdout.trim();
   const [port, ...ports] = await freePorts(3, "127.0.0.1");
@@ -98,9 +105,11 @@ async function startParties(
     while ((await juno("deal", "restore", "--config", file).catch(mayRetry)) === undefined) await sleep(100);
   }
   const token = readFileSync(join(dealFolderOf(config.gateway.client), "token"), "utf8");
+  const { listen, tokenFile } = config.gateway;
   return {
-    url: config.gateway.listen,
+    url: listen,
     token,
+    gatewayToken: tokenFile && mustHave(readTokenFile(tokenFile)),
     openDeal: () => juno("deal", "open", contract, "--with", "seller", "--config", buyer),
   };
 }

@@ -22,7 +22,7 @@ export const leaderRatios: RatioGroup = {
   measure: async (session, { runs }) => {
     const msOf = (by: "SIGTERM" | "SIGKILL") => async () => {
       const kind: FaultKind = { ...faultKinds.kill, begin: (scene) => killLeader(scene, by) };
-      const plan = { nodes: 4, rate: 200, kind, secondsBefore: 1, secondsAfter: 1 };
+      const plan = { nodes: 4, rate: 200, workload: demoOf(1), kind, secondsBefore: 1, secondsAfter: 1 };
       const { loop, faultMs } = await loadWithFault(plan, { ...session, set: [longTimeout, ...session.set] });
       const recovery = recoveryOf(loop.answers, faultMs);
       if (recovery === undefined) throw new Error(`no command was due after ${by} to the leader`);

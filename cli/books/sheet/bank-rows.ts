@@ -2,8 +2,10 @@
 import { readAmount, showAmount } from "../../../sdk/decimals.ts";
 import { readDecimal } from "./amounts.ts";
 import { normalTitle, unusedColumns } from "./columns.ts";
+import { readDay } from "./dates.ts";
 import { addMistake, type Column } from "./mistakes.ts";
 import type { Checking, ReadRow } from "./read-row.ts";
+import type { StagedRow } from "./staging.ts";
 
 export type BankRow = {
   readonly line: number;
@@ -18,14 +20,7 @@ export type BankRow = {
 };
 
 /** `opening` is the account's balance before the file's rows, with the book's sign. The rows give all later balances. */
-export type RunningBalance = {
-  readonly column: Column;
-  readonly opening: bigint;
-  /** The day of the row that follows the opening balance. Rows that were booked late have earlier days. */
-  readonly openingDay: string;
-  /** True if the column has the opposite of the book's sign. */
-  readonly isTurned: boolean;
-};
+export type RunningBalance = { readonly column: Column; readonly opening: bigint };
 
 /** A row, with one column read as the balance after it. */
 type Link = { readonly row: BankRow; readonly balance: bigint | undefined };
@@ -38,6 +33,8 @@ type Reading = RunningBalance & {
 };
 
 const balanceTitle = /^((running|account|closing) )?(bal|balance)$|^(saldo|solde|kontostand)( n.*)?$|^(残高|余额)$/;
+/** Not the value date, by which no export is cut. */
+const postedTitle = /^((post|posted|posting|booking|clearing) date|(date )?posted|buchungs(tag|datum))$/;
 const balanceLabel = new RegExp(
   `^(${[
     "((opening|closing|beginning|starting|ending|previous|final) )?balance( (brought |carried )?forward| [bc] f)?",
@@ -74,6 +71,13 @@ export function bankRowOf({ mark, style, decimals }: Checking, { row, legs }: Re
   };
 }
 
+/** The reader gives a row's day of posting, if a column that is not imported has one. */
+export function postedReader(checking: Checking): (row: StagedRow) => string | undefined {
+  const { style, order } = checking;
+  const place = unusedColumns(checking).findIndex(({ title }) => postedTitle.test(normalTitle(title, style.currency)));
+  return ({ unused = [] }) => (place < 0 ? undefined : readDay(unused[place] ?? "", order));
+}
+
 /** Such a row changes no account under any reading, so the import leaves it out. */
 export function isEmptyBalance({ label, units }: BankRow): boolean {
   return units === 0n && (label === "balance" || label === "remainder");
@@ -106,9 +110,7 @@ export function checkBankRows(checking: Checking, inFile: readonly BankRow[]): R
     const { line, label } = row;
     const isUsual = label === undefined && reading === undefined && usualTexts.has(row.text);
     const mayBeTotal =
-      (sums.has(row) && !isUsual) ||
-      (label === "total" && row === inFile.at(-1)) ||
-      (label === "remainder" && (row === rows[0] || row === rows.at(-1)));
+      (sums.has(row) && !isUsual) || (label === "total" && row === inFile.at(-1)) || label === "remainder";
     if (label === "balance" || isEmptyBalance(row) || (label === "total" && sums.has(row))) {
       const opening = label !== "total" ? ". If the book lacks an opening balance, enter it with juno books post" : "";
       addMistake(mistakes, {
@@ -122,8 +124,7 @@ export function checkBankRows(checking: Checking, inFile: readonly BankRow[]): R
         ? "repeats the sum of other rows, as a balance or total does"
         : "reads like a balance or total";
       addMistake(mistakes, { line, column, text: `this row ${sign}; ${remedy}` });
-    } else if (label === "remainder")
-      checking.notices.push(`Line ${line} mentions a balance, but is read as a payment.`);
+    }
   }
   if (reading === undefined) return undefined;
   const [broken] = reading.breaks;
@@ -132,8 +133,7 @@ export function checkBankRows(checking: Checking, inFile: readonly BankRow[]): R
     const remedy = `add missing rows, and delete repeated rows and totals. To import without this check, add --ignore ${reading.column.position + 1}`;
     addMistake(mistakes, { line: broken.row.line, column: reading.column, text: `${flaw}; ${remedy}` });
   }
-  const { opening, openingDay, isTurned } = reading;
-  return { column: reading.column, opening, openingDay, isTurned };
+  return { column: reading.column, opening: reading.opening };
 }
 
 /** A row is a payment if it changes the running balance by its amount. The first row may set that balance instead. */
@@ -184,7 +184,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
         balance: row.numbers[i] === undefined ? undefined : sign * row.numbers[i],
       }));
       for (const order of [links, links.toReversed(), chained(links), byDay(links)]) {
-        const reading = readInOrder(column, order, sign < 0n);
+        const reading = readInOrder(column, order);
         if (reading === undefined || !(isTitled || reading.fits > reading.breaks.length)) continue;
         if (best === undefined || (best.breaks.length - reading.breaks.length || reading.fits - best.fits) > 0)
           best = reading;
@@ -194,7 +194,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
   return best;
 }
 
-function readInOrder(column: Column, links: readonly Link[], isTurned: boolean): Reading | undefined {
+function readInOrder(column: Column, links: readonly Link[]): Reading | undefined {
   const breaks: Reading["breaks"][number][] = [];
   let opening: bigint | undefined;
   let expected = 0n;
@@ -209,8 +209,7 @@ function readInOrder(column: Column, links: readonly Link[], isTurned: boolean):
     expected = balance;
     previous = balance;
   }
-  const openingDay = links[0]?.row.day ?? "";
-  return opening === undefined ? undefined : { column, opening, openingDay, isTurned, links, fits, breaks };
+  return opening === undefined ? undefined : { column, opening, links, fits, breaks };
 }
 
 function sortedByDay(links: readonly Link[]): Link[] {

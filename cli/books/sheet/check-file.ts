@@ -7,10 +7,10 @@ import type { Book } from "../../../sdk/types.ts";
 import { visible } from "../../print-data.ts";
 import { Stop } from "../../stop.ts";
 import { spellingKey } from "../references.ts";
-import { currencyOf, type DecimalMark, readDecimal } from "./amounts.ts";
+import { currencyOf, type DecimalMark } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
 import { hasFreeText, moneyInByTitles, positionsOf } from "./columns.ts";
-import { decoded, encodingOf } from "./decode.ts";
+import { checkEncoding, decoded } from "./decode.ts";
 import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
 import { flawOfAccount } from "./read-row.ts";
@@ -18,7 +18,7 @@ import { findTable } from "./read-table.ts";
 import { readingsOf } from "./readings.ts";
 import { isRefusedFile } from "./refused-file.ts";
 import { type Sheet, stageRows } from "./stage-rows.ts";
-import type { StagedRow, Staging } from "./staging.ts";
+import type { Staging } from "./staging.ts";
 
 /** `accounts` are the names that the book has already. */
 export type Target = Pick<Book, "code" | "decimals"> & { readonly accounts: readonly string[] };
@@ -29,10 +29,12 @@ export type CheckedFile = Totals & {
   readonly notes: readonly string[];
   /** Number, title and meaning of each column. */
   readonly readings: readonly (readonly string[])[];
-  /** `made`: from the rows' numbers or contents. `composed`: with a prefix, or from several columns. */
-  readonly references: "given" | "composed" | "made";
+  /** `made`: derived from the rows' contents. */
+  readonly references: "given" | "made";
   /** The one account that the file is about. */
   readonly account: string | undefined;
+  /** True if a flag or the file itself says which way the money goes. */
+  readonly showsDirection: boolean;
   /** The opposite account of the rows that name none. */
   readonly counterpart: string | undefined;
   /** True if a column gives each posting a reference that no other file uses for another one. */
@@ -45,7 +47,7 @@ const accountFlags = ["account", "counterpart", "split"] as const;
 
 /** Throws `Stop` if flags contradict each other. Names get the form that they would have in a cell. */
 function checkedOptions(options: FileOptions): FileOptions {
-  const { account, counterpart, moneyIn, column = [], numberRows, deriveReferences } = options;
+  const { account, counterpart, moneyIn, column = [] } = options;
   const hasCounterpart = counterpart !== undefined || column.some((one) => one.counterpart !== undefined);
   if (account === undefined && (hasCounterpart || moneyIn !== undefined))
     throw new Stop("a counterpart and --money-in are for a file about one account; name that with --account");
@@ -53,7 +55,6 @@ function checkedOptions(options: FileOptions): FileOptions {
     throw new Stop(
       "--account needs another account for the opposite legs; add --counterpart NAME, or --column counterpart=TITLE",
     );
-  if (numberRows !== undefined && deriveReferences) throw new Stop("give either --derive-references or --number-rows");
   const names = accountFlags.flatMap((flag) =>
     options[flag] === undefined ? [] : [[flag, options[flag].trim().normalize("NFC")]],
   );
@@ -93,12 +94,13 @@ async function checkCopy(
   { code, decimals, accounts }: Target,
   options: FileOptions,
 ): Promise<CheckedFile | undefined> {
-  const encoding = encodingOf(staging.bytes, options.encoding);
+  const { encoding = "utf-8" } = options;
+  checkEncoding(staging.bytes, encoding);
   const text = () => decoded(staging.bytes, encoding);
   const currency = currencyOf(code);
   const table = await findTable(text, { options, currency });
   const { account, amount, side, reference, date } = table.columns;
-  const { moneyIn, prefix } = options;
+  const { moneyIn } = options;
   const hasSides =
     (account !== undefined || moneyIn === "debit" || moneyIn === "credit") &&
     amount !== undefined &&
@@ -109,7 +111,7 @@ async function checkCopy(
     : isRefusedFile(cells)
       ? "refusal"
       : undefined;
-  const sheet: Sheet = { ...table, options, writer, style: { currency, hasSides }, staging, mistakes, notices: [] };
+  const sheet: Sheet = { ...table, options, writer, style: { currency, hasSides }, staging, mistakes };
   for (const name of accounts) staging.firstSpelling(spellingKey(name), name, "book");
   for (const flag of accountFlags) {
     const flaw = options[flag] === undefined ? undefined : flawOfAccount(sheet, options[flag]);
@@ -117,48 +119,29 @@ async function checkCopy(
   }
   const notation = await stageRows(sheet, text);
   if (notation === undefined) return undefined;
-  const refunds = hasRefunds(sheet, notation.mark) ? ({ minus: "reverse" } as const) : undefined;
   const titled = moneyInByTitles(table.columns, currency);
   const checking = {
     ...sheet,
     ...notation,
     decimals,
-    options: { ...options, ...refunds, ...(titled && { moneyIn: titled }) },
+    options: { ...options, ...(titled && { moneyIn: titled }) },
   };
   const totals = checkPostings(checking);
   return {
     ...totals,
     account: options.account,
+    showsDirection: moneyIn !== undefined || amount === undefined || side !== undefined || notation.hasBankSigns,
     counterpart: options.counterpart,
     hasIdentifiers: reference !== undefined && !hasFreeText(sheet),
     mark: notation.mark,
-    notes: [
-      encoding.note ?? [],
-      notesOn(sheet, totals.balance?.column),
-      sheet.notices,
-      refunds ? refundsNote : [],
-    ].flat(),
+    notes: notesOn(sheet, totals.balance?.column),
     readings: readingsOf(checking, totals.balance?.column),
-    references: reference === undefined ? "made" : prefix || reference.more.length > 0 ? "composed" : "given",
+    references: reference === undefined ? "made" : "given",
     referenceColumn: reference ?? date,
   };
 }
 
-const refundsNote = "Negative payments are read as refunds, since the same accounts also have positive ones.";
-
-/** A minus cannot be repeating the direction if each negative payment has a positive one from and to the same accounts. */
-function hasRefunds({ columns, options, staging, style }: Sheet, mark: DecimalMark): boolean {
-  if (columns.to === undefined || columns.side !== undefined || options.minus !== undefined) return false;
-  const amountOf = ({ cells }: StagedRow): number => Number(readDecimal(cells.amount ?? "", mark, style));
-  const accountsOf = ({ cells }: StagedRow): string => `${cells.from}\n${cells.to}`;
-  const doubtful = new Set<string>();
-  for (const row of staging.rows()) if (amountOf(row) < 0) doubtful.add(accountsOf(row));
-  if (doubtful.size === 0) return false;
-  for (const row of staging.rows()) if (amountOf(row) > 0) doubtful.delete(accountsOf(row));
-  return doubtful.size === 0;
-}
-
-function notesOn({ titles: { cells }, columns, writer, options }: Sheet, balance: Column | undefined): string[] {
+function notesOn({ titles: { cells }, columns, writer }: Sheet, balance: Column | undefined): string[] {
   const used = positionsOf(columns);
   const ignored = cells.filter(
     (title, position) => title !== "" && !used.has(position) && position !== balance?.position,
@@ -167,7 +150,6 @@ function notesOn({ titles: { cells }, columns, writer, options }: Sheet, balance
     ignored.length > 0 &&
       writer === undefined &&
       `These columns are not imported: ${ignored.map(quoted).join(", ")}. --column memo=TITLE makes one the memo.`,
-    (columns.reference ?? options.numberRows) === undefined &&
-      "References are derived from each row's day, account, amount and memo.",
+    columns.reference === undefined && "References are derived from each row's day, account, amount and memo.",
   ].filter((note) => note !== false);
 }

@@ -3,7 +3,14 @@ import { isDeepStrictEqual } from "node:util";
 import { showAmount } from "../../../sdk/decimals.ts";
 import { flawOfName } from "../limits.ts";
 import { datedReference, derivedStem, isSamePosting, spellingKey } from "../references.ts";
-import { type BankRow, bankRowOf, checkBankRows, isEmptyBalance, type RunningBalance } from "./bank-rows.ts";
+import {
+  type BankRow,
+  bankRowOf,
+  checkBankRows,
+  isEmptyBalance,
+  postedReader,
+  type RunningBalance,
+} from "./bank-rows.ts";
 import { hasFreeText } from "./columns.ts";
 import { isDay } from "./dates.ts";
 import { addMistake, quoted } from "./mistakes.ts";
@@ -18,6 +25,8 @@ export type Totals = {
   firstDay: string;
   lastDay: string;
   balance: RunningBalance | undefined;
+  /** By the rows' lines: the days on which the bank has posted them, if a card's statement has such a column. */
+  postedOn: ReadonlyMap<number, string>;
 };
 
 /** The rows of one reference are in memory together. A detailed opening entry has a few thousand. */
@@ -25,7 +34,8 @@ const entryRowsMax = 50_000;
 
 /** Stages the postings that are right, and reports the first mistake of each row and of each posting. */
 export function checkPostings(checking: Checking): Totals {
-  const totals = { postings: 0, debits: 0n, firstDay: "9999", lastDay: "" };
+  const totals = { postings: 0, debits: 0n, firstDay: "9999", lastDay: "", postedOn: new Map<number, string>() };
+  const readPosted = postedReader(checking);
   const bankRows: BankRow[] = [];
   const readRow = rowReader(checking);
   for (const rows of groupsOf(checking.staging.rows())) {
@@ -33,10 +43,12 @@ export function checkPostings(checking: Checking): Totals {
     if (!read.every((one) => one !== undefined)) continue;
     reported(checking, () => {
       const entry = entryOf(checking, read);
-      if (checking.options.account !== undefined && !checking.options.isUndo) {
+      if (checking.options.account !== undefined) {
         const own = read.map((row) => bankRowOf(checking, row, entry.dated.day));
         bankRows.push(...own);
         if (own.every(isEmptyBalance)) return;
+        const posted = readPosted(entry.head);
+        if (posted !== undefined) totals.postedOn.set(entry.head.line, posted);
       }
       for (const { ref, day, memo, legs } of partsOf(entry, checking.options.split)) {
         const shown = legs.map(({ account, units }) => ({ account, amount: showAmount(units, checking.decimals) }));
@@ -103,8 +115,8 @@ const reformatted = /^(\d([.,]\d+)?E\+\d+|\d+[.,]00?|[1-9]\d{0,2}([.,\s'’]\d{3
 /** Equal rows of one day are numbered, so they stay two payments, and get the same references in each export of that day. */
 function referenceOf(checking: Checking, { row, legs }: ReadRow, day: string): string {
   const { columns, options, staging, writer } = checking;
-  const { prefix = "", numberRows, keepReferences, allowRepeats, account } = options;
-  if ((columns.reference !== undefined && !hasFreeText(checking)) || numberRows !== undefined) {
+  const { prefix = "", keepReferences, allowRepeats, account } = options;
+  if (columns.reference !== undefined && !hasFreeText(checking)) {
     if (keepReferences || writer === "export" || !reformatted.test(row.ref)) return prefix + row.ref;
     const flaw =
       "looks like a number that a spreadsheet has reformatted; format the column as text, or add --keep-references";

@@ -163,7 +163,7 @@ function shapeOf(all: Candidates, options: FileOptions, present: string): readon
     10 * shape.filter((role) => nameFor(options, role) !== undefined).length - shape.filter(lacks).length;
   const isBank = options.account !== undefined;
   const [shape = [], second = []] = (isBank ? bankShapes : shapes).toSorted((a, b) => rank(b) - rank(a));
-  const makesReferences = options.numberRows !== undefined || options.deriveReferences === true;
+  const makesReferences = options.deriveReferences === true;
   const missing = (["date", ...shape, ...(isBank || makesReferences ? [] : (["reference"] as const))] as const).filter(
     lacks,
   );

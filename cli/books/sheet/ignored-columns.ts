@@ -13,24 +13,19 @@ type Suspicion = {
   readonly text: string;
   /** True if the column does not matter as long as it only repeats the amounts' signs. */
   readonly yieldsToSigns?: boolean;
-  /** True if the import goes on. */
-  readonly isNotice?: boolean;
 };
-
-type Finding = Mistake & { readonly isNotice: boolean };
 
 /** `signs` has the amounts' signs in the rows that a bank would mean as money coming in, and as money going out. */
 export type Watch = Suspicion & {
   readonly column: Column;
   readonly signs: { readonly incoming: Set<number>; readonly outgoing: Set<number> };
   lead: number;
-  first?: Finding;
+  first?: Mistake;
 };
 
 const codes = new Set(Intl.supportedValuesOf("currency"));
 const notBooked =
   /^(pending|failed|declined|denied|rejected|reverted|cancell?ed|void(ed)?|draft|deleted|unposted|(umsatz )?vorgemerkt|storniert|annulée?|en attente)$/i;
-const unpaid = /^(pending|en attente)$/i;
 const ofOriginal = /\b(orig|foreign|fremd|ursprung|fx\b)/;
 const ofTax = /\b(vat|tax|gst|ust|mwst|tva|iva|btw)(code)?\b|steuer/;
 const always = (): boolean => true;
@@ -40,22 +35,12 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
   // The legs of a journal have to add up to 0, which exposes a missed side or fee.
   const isUnchecked = columns.account === undefined;
   let firstCell: string | undefined;
-  // An invoice is booked before it is paid, but a bank can still change or drop a pending row.
-  const isUnpaid = (cell: string): boolean =>
-    options.account === undefined &&
-    (unpaid.test(cell) || (!isUnchecked && /payment/.test(title) && notBooked.test(cell)));
   const amountTitle = normalTitle((columns.amount ?? columns.debit)?.title ?? "", currency);
   const isOriginal = title === "idevise" || (ofOriginal.test(title) && !ofOriginal.test(amountTitle));
   const all: readonly (Suspicion | false)[] = [
     {
       fits: always,
-      matters: isUnpaid,
-      text: "is taken for the state of a payment, so such rows are posted too",
-      isNotice: true,
-    },
-    {
-      fits: always,
-      matters: (cell) => notBooked.test(cell) && !isUnpaid(cell),
+      matters: (cell) => notBooked.test(cell),
       text: "says that this row is not booked; delete such rows",
     },
     // A file such as a FEC has converted its amounts, and names the original currency next to them.
@@ -109,7 +94,7 @@ export function watchesOf(sheet: Sheet): Watch[] {
 /** `sign` is that of the row's amount: -1, 0 or 1. */
 export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: number): void {
   for (const watch of watches) {
-    const { column, fits, matters, text, isNotice = false } = watch;
+    const { column, fits, matters, text } = watch;
     const cell = cells[column.position]?.trim() ?? "";
     if (cell === "") continue;
     const isFitting = fits(cell);
@@ -120,20 +105,28 @@ export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: 
       watch.first = {
         line,
         column,
-        isNotice,
         text: `${quoted(cell)} ${text}. If the column does not matter, add --ignore ${column.position + 1}`,
       };
   }
 }
 
-/** A card's export or a cash book has the opposite signs, which only a minus on an incoming row shows. */
-function repeatsSigns({ incoming, outgoing }: Watch["signs"]): boolean {
-  const isAsBank = !incoming.has(-1) && !outgoing.has(1);
-  const isOpposite = incoming.has(-1) && !incoming.has(1) && !outgoing.has(-1);
-  return isAsBank || isOpposite;
+function isAsBank({ incoming, outgoing }: Watch["signs"]): boolean {
+  return !incoming.has(-1) && !outgoing.has(1);
 }
 
-export function findingsOf(watches: readonly Watch[], hasSigns: boolean): Finding[] {
+/** A card's export or a cash book has the opposite signs, which only a minus on an incoming row shows. */
+function repeatsSigns(signs: Watch["signs"]): boolean {
+  const { incoming, outgoing } = signs;
+  return isAsBank(signs) || (incoming.has(-1) && !incoming.has(1) && !outgoing.has(-1));
+}
+
+/** Undefined if the file has no column of sides next to its amounts. */
+export function sidesShowBankSigns(watches: readonly Watch[]): boolean | undefined {
+  const sides = watches.filter(({ yieldsToSigns, first, lead }) => yieldsToSigns && first !== undefined && lead >= 0);
+  return sides.length === 0 ? undefined : sides.every(({ signs }) => isAsBank(signs));
+}
+
+export function findingsOf(watches: readonly Watch[], hasSigns: boolean): Mistake[] {
   return watches.flatMap(({ first, lead, yieldsToSigns, signs }) =>
     lead >= 0 && !(hasSigns && yieldsToSigns && repeatsSigns(signs)) ? (first ?? []) : [],
   );

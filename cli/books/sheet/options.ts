@@ -11,8 +11,6 @@ export type FileOptions = {
   readonly column?: readonly Partial<Record<Role, string>>[];
   readonly ignore?: readonly string[];
   readonly titlesLine?: number;
-  /** The rows get this prefix and their numbers as references. */
-  readonly numberRows?: string;
   readonly deriveReferences?: boolean;
   readonly prefix?: string;
   readonly keepReferences?: boolean;
@@ -26,6 +24,4 @@ export type FileOptions = {
   /** The clearing account that balances the parts of an entry that is too large for one posting. */
   readonly split?: string;
   readonly allowRepeats?: boolean;
-  /** Not a flag. An undo takes each row of a bank for a payment, since version 0.5 posted balances and totals too. */
-  readonly isUndo?: boolean;
 };

@@ -4,7 +4,7 @@ import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
 import { hasFreeText, knownTitles, positionsOf, unusedColumns } from "./columns.ts";
 import { assumedOrders, type DateOrder, isDay, readDay } from "./dates.ts";
-import { findingsOf, watchesOf, watchRow } from "./ignored-columns.ts";
+import { findingsOf, sidesShowBankSigns, watchesOf, watchRow } from "./ignored-columns.ts";
 import { addMistake, type Mistake, type Mistakes, quoted, Unreadable } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
 import type { FileOptions } from "./options.ts";
@@ -12,8 +12,14 @@ import { type Row, readRows, type Table, type Text } from "./read-table.ts";
 import { type Role, roles, separators } from "./roles.ts";
 import type { Staging } from "./staging.ts";
 
-/** `hasOrder` is false if the dates are the same in every order. */
-export type Notation = { readonly order: DateOrder; readonly hasOrder: boolean; readonly mark: DecimalMark };
+export type Notation = {
+  readonly order: DateOrder;
+  /** False if the dates are the same in every order. */
+  readonly hasOrder: boolean;
+  readonly mark: DecimalMark;
+  /** True if a column of sides, or else a majority of negative amounts, shows that a minus marks money that leaves the account. */
+  readonly hasBankSigns: boolean;
+};
 
 export type Sheet = Table & {
   readonly options: FileOptions;
@@ -22,14 +28,12 @@ export type Sheet = Table & {
   readonly style: AmountStyle;
   readonly staging: Staging;
   readonly mistakes: Mistakes;
-  /** Doubts that do not stop the import. */
-  readonly notices: string[];
 };
 
 /** Undefined if a column is ambiguous, so that the rows cannot be read further. */
 export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | undefined> {
   const { titles, columns, style, staging, mistakes, options } = sheet;
-  const { dates, decimal, numberRows = "" } = options;
+  const { dates, decimal } = options;
   const orders = notationsOf(dates === undefined ? assumedOrders : [dates], readDay, "--dates");
   const marks = notationsOf(
     decimal === undefined ? decimalMarks : [decimal],
@@ -38,6 +42,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   );
   const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined ? watchesOf(sheet) : []];
   let [count, stretch, section, above, lastDate, hasSigns] = [0, 0, 0, "", "", false];
+  let signsSum = 0;
   const isFreeText = hasFreeText(sheet);
   const kept = options.account === undefined ? undefined : unusedColumns(sheet);
   const stage = (row: Row): void => {
@@ -49,12 +54,13 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     const sign = options.account === undefined ? 0 : signOfAmount(cells.amount ?? "", style);
     watchRow(watches, row, sign);
     const { date = "" } = cells;
-    const reference = (isFreeText ? undefined : cells.reference) ?? `${numberRows}${count}`;
+    const reference = (isFreeText ? undefined : cells.reference) ?? String(count);
     if (date !== lastDate) observeCell(orders, { line, column: columns.date, text: date });
     lastDate = date;
     for (const role of ["amount", "debit", "credit"] as const)
       if (cells[role]) observeCell(marks, { line, column: columns[role], text: cells[role] });
     hasSigns ||= sign < 0;
+    signsSum += sign;
     const isContinued = reference === "" && above !== "" && columns.account !== undefined;
     if (reference === "" && !isContinued) {
       const or =
@@ -74,10 +80,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   });
   if (count === 0)
     addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
-  for (const finding of findingsOf(watches, hasSigns)) {
-    if (finding.isNotice) sheet.notices.push(`Line ${finding.line}: ${finding.text}.`);
-    else addMistake(mistakes, finding);
-  }
+  for (const finding of findingsOf(watches, hasSigns)) addMistake(mistakes, finding);
   if (mistakes.count === 0) checkSigns(sheet, hasSigns);
   // An export with three decimals would be ambiguous.
   const isExported =
@@ -85,7 +88,8 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   const [order, mark] = [chooseNotation(orders), isExported ? "point" : chooseNotation(marks)];
   for (const one of [order, mark]) if (typeof one !== "string") addMistake(mistakes, one);
   const hasOrder = dates !== undefined || orders.refuted.size > 0;
-  return typeof order === "string" && typeof mark === "string" ? { order, hasOrder, mark } : undefined;
+  const hasBankSigns = sidesShowBankSigns(watches) ?? signsSum < 0;
+  return typeof order === "string" && typeof mark === "string" ? { order, hasOrder, mark, hasBankSigns } : undefined;
 }
 
 /** The decimal mark is not known yet, and does not change the sign. */
@@ -94,17 +98,13 @@ function signOfAmount(cell: string, style: AmountStyle): number {
   return Math.sign(Number(readings.find((decimal) => decimal !== undefined) ?? 0));
 }
 
-/** In a file about one account, the signs may be all that gives a direction. */
+/** In a file about one account, `--money-in` has to fit the way in which the amounts are written. */
 function checkSigns({ options: { account, moneyIn }, columns, titles, mistakes }: Sheet, hasSigns: boolean): void {
   if (account === undefined || columns.amount === undefined || columns.side !== undefined) return;
-  const place = { line: titles.line || 1, column: columns.amount };
-  const remedy =
-    "add --money-in positive if all rows are deposits, --money-in negative if all are payments, or --column side=TITLE";
-  if (!hasSigns && moneyIn === undefined)
-    addMistake(mistakes, { ...place, text: `no amount is negative, so the direction is unknown; ${remedy}` });
   if (hasSigns && (moneyIn === "debit" || moneyIn === "credit"))
     addMistake(mistakes, {
-      ...place,
+      line: titles.line || 1,
+      column: columns.amount,
       text: "the amounts have signs, not sides; use --money-in positive or --money-in negative",
     });
 }
@@ -177,7 +177,7 @@ function flawOfRow({ titles, columns, delimiter, writer }: Sheet, { line, cells 
   });
   const damaged = cells.findIndex((cell, i) => cell.includes("\ufffd") && positionsOf(columns).has(i));
   if (damaged >= 0 && writer !== "export")
-    return at(damaged, `${quoted(cells[damaged] ?? "")} has a damaged character; retype it, or correct --encoding`);
+    return at(damaged, `${quoted(cells[damaged] ?? "")} has a damaged character; retype it`);
   // Spreadsheets pad all rows to one width, titles included.
   const width = titles.cells.findLastIndex((title) => title !== "") + 1;
   const split = [columns.amount, columns.debit, columns.credit].find(

@@ -1,5 +1,7 @@
 /** Says in plain words what a change does. The words come from its steps alone, never from a file that somebody else wrote. */
+
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { listOf } from "../../../sdk/list-of.ts";
 import type { Change, Put, Step } from "../../../wire/change.ts";
 import { approversOf, thresholdOf } from "../../../wire/configuration.ts";
 import { plural } from "../../../wire/plural.ts";
@@ -81,8 +83,4 @@ function moved(before: Node, { peers, clients }: Node): string[] {
 
 function kindOf(role: string): Kind {
   return role === "client" || role === "admin" ? role : "node";
-}
-
-export function listOf(words: readonly string[]): string {
-  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }

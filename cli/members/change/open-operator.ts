@@ -165,7 +165,7 @@ function whyNoAnswer({ nodes }: Survey, dir: string, tls: TlsOptions | undefined
   if (expiry !== undefined && expiry.value < Date.now()) return `no node answers: ${expiryWarning(expiry.value)}`;
   const isReached = [...nodes.values()].some(({ reached }) => reached);
   return isReached
-    ? "nodes are reachable but do not answer: they run an older version of Juno, do not know any key in this folder, or are stuck"
+    ? "nodes are reachable but do not answer: they do not know any key in this folder, or are stuck"
     : `no node answers. Next: ${commandLine("status", "--dir", dir)}`;
 }
 

@@ -1,7 +1,7 @@
 /** Finds out whether a change endangers the cluster. The command stops there unless the user adds `--force`. */
+import { listOf } from "../../../sdk/list-of.ts";
 import { faultyMax, quorumOf } from "../../../wire/quorum.ts";
 import type { Configuration } from "../../../wire/types.ts";
-import { listOf } from "./describe.ts";
 
 /** The validators when all that join have joined. */
 export function validatorsLater({ validators, standbys, joining }: Configuration): Configuration["validators"] {

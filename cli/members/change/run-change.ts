@@ -5,6 +5,7 @@ import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
 import { because } from "../../../config/files/because.ts";
 import { commandLine } from "../../../config/juno-command.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
+import { listOf } from "../../../sdk/list-of.ts";
 import { versionOf } from "../../../wire/application-version.ts";
 import { type Change, encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, type InForce } from "../../../wire/configuration.ts";
@@ -16,7 +17,7 @@ import { exitCodes } from "../../exit-codes.ts";
 import { type OutputForm, renderItems } from "../../print-data.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
 import { confirmChange } from "./confirm-change.ts";
-import { describeChange, listOf, showIndex } from "./describe.ts";
+import { describeChange, showIndex } from "./describe.ts";
 import { approversIn, type Needs, type Opened, type OperatorFlags, withOperator } from "./open-operator.ts";
 import { risksOf, unusableAddresses } from "./risks.ts";
 import { changeOf, checkSteps } from "./steps.ts";
@@ -61,7 +62,6 @@ function refuse(context: Context, reason: string): undefined {
   return undefined;
 }
 
-/** Old nodes would stop at the change: they know no such command. */
 export function isSafe(
   context: Context,
   { force }: ChangeFlags,
@@ -70,13 +70,8 @@ export function isSafe(
 ): boolean {
   const { configuration } = survey.inForce;
   const nodes = [...survey.nodes];
-  const nameOf = (id: number) => configuration.validators.find((one) => one.id === id)?.name ?? `node ${id}`;
-  const old = nodes.filter(([, { isOld }]) => isOld).map(([id]) => nameOf(id));
   const answering = new Set(nodes.flatMap(([id, { report }]) => (report === undefined ? [] : [id])));
   const risks = [
-    ...(old.length === 0
-      ? []
-      : [`${listOf(old)} does not support configuration changes: install this version of Juno there first`]),
     ...unusableAddresses(configuration, next, tlsPathsIn(folders).length > 0),
     ...risksOf(configuration, next, answering),
   ];

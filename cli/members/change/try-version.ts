@@ -20,12 +20,8 @@ import type { Opened } from "./open-operator.ts";
 type Flags = { readonly timeout: number; readonly force: boolean };
 
 const loadingMs = 100;
-const tooOld = "cannot upgrade an application: install Juno 0.6 or later there";
-const unchecked =
-  "Gateways on other machines need the file too. After this change, gateways of Juno 0.5 stop, and its clients get no receipts and follow no change of the members.\n";
-
-const uncompared =
-  "Not all nodes have shown their result for the same state. For a full comparison, pause commands, and run Juno 0.7 or later on all nodes.\n";
+const unchecked = "Gateways on other machines need the file too.\n";
+const uncompared = "Not all nodes have shown their result for the same state. For a full comparison, pause commands.\n";
 
 type Passed = { readonly name: string; readonly steps: readonly TriedStep[] };
 
@@ -43,7 +39,7 @@ export async function versionInForce(opened: Opened, atLeast: number, seconds: n
       reason: `the nodes did not name their version within ${seconds} s. Next: ${commandLine("status")}`,
     };
   const { ok, text } = showOutcome(answer.outcome);
-  return ok ? { ok, value: text } : { ok, reason: `some nodes ${tooOld}` };
+  return ok ? { ok, value: text } : { ok, reason: `the nodes did not name their version: ${visible(text)}` };
 }
 
 /** Lets one node after the other try the version, so that the others go on meanwhile. If it returns false, it has reported why. */
@@ -106,7 +102,7 @@ function riskOf(answer: string | undefined, seconds: number): string {
     case trialAnswers.forbidden:
       return "tries no version for a client: run this where the key of an admin or a node is";
     default:
-      return answer.startsWith(trialAnswers.failed) ? `tried the version, which ${answer}` : tooOld;
+      return `tried the version, which ${answer}`;
   }
 }
 

@@ -32,7 +32,7 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} has no links to a quorum, while other validators have: check its firewall in both directions, its [listen] peers and its [[peer]] addresses"
-      # The second condition also finds a supervisor that stops a node again and again, and works with nodes before version 0.11.
+      # The second condition also finds a supervisor that stops a node again and again.
       - alert: JunoCrashLoop
         expr: >-
           max without (part, state) (max_over_time(juno_node_health{part="process",state="degraded"}[5m])) == 1
@@ -64,12 +64,10 @@ groups:
           summary: "no monitored node knows a leader: see juno status"
       # Fires if there is a peer without which no validator would have links to a quorum. Those that lack a quorum now count only if
       # most validators are monitored. A cluster of one or two validators never has one to spare.
-      # An older node, which lacks juno_stalled_seconds, may claim a quorum although nobody reaches it. It then knows no leader.
       - alert: JunoNoMoreFaults
         expr: >-
           min(max by (peer) ((juno_validators_connected - juno_quorum and juno_is_validator == 1 and juno_validators > juno_quorum
-          and (juno_has_quorum == 1 or juno_quorum <= scalar(count(juno_is_validator == 1)))
-          unless (juno_has_quorum == 1 and juno_has_leader == 0 unless juno_stalled_seconds))
+          and (juno_has_quorum == 1 or juno_quorum <= scalar(count(juno_is_validator == 1))))
           - ignoring (peer) group_right juno_peer_connected)) < 0
           and max(juno_has_leader and juno_is_validator == 1) == 1
         for: 5m
@@ -84,9 +82,8 @@ groups:
         for: 75s
         annotations:
           summary: "commands wait, and none is committed: see juno status"
-      # Before version 0.11, a starting node reports an empty store without evidence.
       - alert: JunoLiar
-        expr: increase((juno_evidence and juno_store_bytes > 0)[10m:15s]) > 0
+        expr: increase(juno_evidence[10m:15s]) > 0
         labels:
           severity: page
         annotations:

@@ -1,16 +1,24 @@
 /** The commands that put exported manifests into effect, for people. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { readTextFile } from "../../../config/files/text-file.ts";
 import { juno, shellWord } from "../../../config/juno-command.ts";
 import { manifestFiles, nameOf } from "./kubernetes.ts";
 import { addressesOf, type NodeFiles, type PodFiles } from "./pod-files.ts";
+import type { ExportedFile } from "./write-files.ts";
 
 /**
  * Without `--server-side`, kubectl copies each Secret into an annotation, which may have only 256 KiB. `--force-conflicts` takes over
  * what was applied without it.
  */
 const apply = "kubectl apply --server-side --force-conflicts";
+
+/** The procedures for a running cluster. It is not named README.md, since `--out` may be a folder that has one. */
+export function kubernetesReadme(): ExportedFile {
+  const name = "juno-README.md";
+  return { name, text: readTextFile(fileURLToPath(new URL(name, import.meta.url))) };
+}
 
 /** To be called before the files are written, since an earlier export in `out` shows which nodes may have run. */
 export function kubernetesSteps(dir: string, out: string, pods: PodFiles): string[] {

@@ -54,6 +54,12 @@ export async function joinFounders(options: JoinOptions, given: readonly Founder
       ok: false,
       reason: `${dir}: has the keys of both ${own.name} and ${other.name}; each founder needs its own --dir`,
     };
+  const plain = cards.filter(({ authority }) => authority === undefined).map(({ name }) => name);
+  if (plain.length > 0 && own.authority !== undefined)
+    return {
+      ok: false,
+      reason: `no link would be encrypted, since the card of ${plain.join(", ")} has no certificate; ask for one without --no-tls, or make yours with --no-tls too`,
+    };
   const inFolder = flawOfFolder(dir, own);
   if (inFolder !== undefined) return { ok: false, reason: inFolder };
   try {

@@ -6,6 +6,7 @@ import { applicationSetting } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
+import { knowsUsers, writeToken } from "../../../config/gateway-token.ts";
 import { formatHttpAddress, httpOff, parseHttpAddress } from "../../../config/http-address.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { parseAddress } from "../../../transport/address.ts";
@@ -63,11 +64,13 @@ export function writeGateway(
       data: "data",
       hosts: [],
       origins: [],
+      ...(!knowsUsers() && { tokenFile: "token" }),
       ...more,
       ...applicationSetting({ application }),
     },
     node: [...http].flatMap(([id, url]) => (parseHttpAddress(url).ok ? [{ id, http: url }] : [])),
   };
   mkdirSync(folder, { mode: 0o700, recursive: flag === "w" });
+  if (!knowsUsers()) writeToken(join(folder, "token"));
   writeFileSync(join(folder, "config.toml"), renderGatewayConfig(config), { flag });
 }

@@ -2,6 +2,7 @@
 
 import { loadApplication } from "../../../config/files/application-file.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
+import { isLoopback } from "../../../config/http-address.ts";
 import type { Layout } from "../../../config/layouts.ts";
 import { usableProcessors } from "../../../config/processors.ts";
 import { timeoutScaleMax } from "../../../config/settings/setting.ts";
@@ -35,7 +36,7 @@ export type InitOptions = {
   /** For a cluster on several machines: their addresses, one node on each, in this order. Replaces `host` and `transport`. */
   readonly hosts?: readonly string[];
   readonly transport?: "tcp" | "ipc";
-  /** Makes an authority, and a certificate for each member. */
+  /** Makes an authority, and a certificate for each member. Default: if other machines connect. */
   readonly tls?: boolean;
   readonly engine?: EngineName;
   /** Threads that check signatures, for each node; 0 uses half of the processors. */
@@ -76,10 +77,14 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
   const keys = [...validators, ...clients, ...admins];
   const { rules = newestRules } = options;
   const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, { $case: "rules", value: rules }, keys);
-  const tls = options.tls ? await newClusterTls() : undefined;
+  const tls = (options.tls ?? spansMachines(options)) ? await newClusterTls() : undefined;
   const sharing = sharingOf(options);
   const chosen = sharing && { timeoutScale: sharing.timeoutScale, comment: chosenScaleComment(sharing.timeoutScale) };
   return writeCluster({ ...options, ...chosen, firstChange, tls, application: application?.value }, genesis, keys);
+}
+
+export function spansMachines({ host, hosts }: Pick<InitOptions, "host" | "hosts">): boolean {
+  return hosts !== undefined || (host !== undefined && !isLoopback(host.replace(/^\[(.*)\]$/, "$1")));
 }
 
 /** The settings that `initCluster` chooses for this machine; undefined if it writes the defaults, or a scale that was given. */
@@ -108,7 +113,7 @@ function flawOfOptions(options: InitOptions): string | undefined {
     return `timeoutScale: must be a whole number from 1 to ${timeoutScaleMax}; is ${options.timeoutScale}`;
   if (!whole(threads, 0, 256)) return `threads: must be a whole number from 0 to 256; is ${threads}`;
   if (!whole(rules, 1, newestRules)) return `rules: this version knows rules 1 to ${newestRules}; is ${rules}`;
-  if (options.application !== undefined && rules < 5) return "rules: an application needs rules 5; leave --rules out";
+  if (options.application !== undefined && rules < 5) return "rules: an application needs rules 5";
   return undefined;
 }
 

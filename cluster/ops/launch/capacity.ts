@@ -1,7 +1,9 @@
 /** Decides whether this machine has the memory and the open files for a number of nodes, and how often it can afford to ask them. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { flawOfOpenFiles, openFilesLimit } from "../../../config/open-files.ts";
+import { flawOfOpenFiles, flawOfServiceFiles, openFilesLimit } from "../../../config/open-files.ts";
+import { memoryLimit } from "../../../config/processors.ts";
 import { showBytes } from "../../status/show-bytes.ts";
 
 export type Capacity = { readonly memoryBytes: number; readonly openFiles: number };
@@ -20,8 +22,7 @@ const filesOfNode = 16;
 const usualClients = 4;
 
 export function capacityHere(): Capacity {
-  const limit = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return { memoryBytes: Math.min(limit, availableBytes()), openFiles: openFilesLimit() };
+  return { memoryBytes: Math.min(memoryLimit(), availableBytes()), openFiles: openFilesLimit() };
 }
 
 /** `process.availableMemory` counts cached files as used, in containers and on macOS, so it would refuse clusters that fit. */
@@ -42,6 +43,7 @@ export function flawOfCapacity(
   if (needed > memoryBytes)
     return `${purpose} needs at least ${showBytes(needed)} of memory, but ${showBytes(memoryBytes)} is available; free some, or use fewer nodes`;
   return (
+    flawOfServiceFiles(openFiles) ??
     flawOfOpenFiles(purpose, ownFiles + nodes * filesPerNode, "use fewer nodes", openFiles) ??
     flawOfSharedFiles(nodes, processes, usualClients, openFiles)
   );

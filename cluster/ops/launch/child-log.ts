@@ -1,10 +1,10 @@
 /** Formats the lines that nodes print: readable on a terminal, unchanged elsewhere. */
-import { stripVTControlCharacters } from "node:util";
+import { stripVTControlCharacters, styleText } from "node:util";
 import { prettyFactory } from "pino-pretty";
 import { isTable } from "../../../config/settings/layers.ts";
 
-/** Colours that are legible on light and dark backgrounds: cyan, yellow, green, magenta, blue, red. */
-const colours = [36, 33, 32, 35, 34, 31] as const;
+/** Colours that are legible on light and dark backgrounds. */
+const colours = ["cyan", "yellow", "green", "magenta", "blue", "red"] as const;
 
 type ChildLog = {
   /** Shows one line of the node at `index`, or of the launcher itself (undefined). */
@@ -28,7 +28,8 @@ export function childLog(
   });
   const prefixOf = (index: number | undefined) => {
     const padded = `${(index === undefined ? own : (names[index] ?? "")).padEnd(width)} | `;
-    return colour ? `\u001b[${index === undefined ? 1 : colours[index % colours.length]}m${padded}\u001b[0m` : padded;
+    const style = index === undefined ? "bold" : (colours[index % colours.length] ?? "bold");
+    return colour ? styleText(style, padded, { validateStream: false }) : padded;
   };
   return {
     show: (index, line) => {

@@ -1,6 +1,5 @@
 /** The launcher's output: a live table below the logs on a terminal, plain lines elsewhere. */
 
-import type { Environment } from "../../../config/settings/layers.ts";
 import { addPoll, type Commits, currentRate, isCurrent } from "../../status/commit-rate.ts";
 import type { NodeStatus } from "../../status/node-status.ts";
 import { printable } from "../../status/printable.ts";
@@ -14,13 +13,12 @@ import type { Watched } from "./node-polling.ts";
 import { startProgressOf, stepsOfStart } from "./start-progress.ts";
 
 /** `process.stdout`, or a stream like it. */
-export type Output = Terminal & Pick<NodeJS.WriteStream, "on" | "removeListener"> & { readonly isTTY?: boolean };
+export type Output = Terminal &
+  Pick<NodeJS.WriteStream, "on" | "removeListener" | "hasColors"> & { readonly isTTY?: boolean };
 
 type ViewOptions = {
   /** The nodes' names, in their order. */
   readonly names: readonly string[];
-  /** NO_COLOR turns colours off. */
-  readonly env: Environment;
   readonly stdout: Output;
   readonly stderr: Output;
   readonly summaryMs: number;
@@ -47,8 +45,8 @@ export function launcherView(options: ViewOptions): View {
   return options.stdout.isTTY === true ? terminalView(options) : plainView(options);
 }
 
-function terminalView({ names, env, stdout, pinned = [] }: ViewOptions): View {
-  const colour = env.NO_COLOR === undefined || env.NO_COLOR === "";
+function terminalView({ names, stdout, pinned = [] }: ViewOptions): View {
+  const colour = stdout.hasColors();
   const lines = childLog(names, { pretty: true, colour });
   const screen: LiveScreen = liveScreen(stdout);
   const summarise = summariser();

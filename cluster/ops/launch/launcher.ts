@@ -65,9 +65,9 @@ export async function up(options: UpOptions): Promise<UpReport> {
     for (const { supervisor } of watched) supervisor.hold(held);
     gateway?.hold(held);
   };
-  const { env, stdout, stderr, summaryMs = 10_000, pinned = [] } = options;
+  const { stdout, stderr, summaryMs = 10_000, pinned = [] } = options;
   const names = [...options.nodes.map(({ name }) => name), ...(options.gateway === undefined ? [] : [gatewayName])];
-  const view = launcherView({ names, env, stdout, stderr, summaryMs, pinned, hold });
+  const view = launcherView({ names, stdout, stderr, summaryMs, pinned, hold });
   // The terminal was closed, or a reader such as `head` has read enough: stop the cluster. A full disk only loses lines.
   const closed = new AbortController();
   const onError = ({ code }: NodeJS.ErrnoException) => {

@@ -1,4 +1,4 @@
-/** Splits a stream of text into lines. */
+/** Splits a stream of text into lines. `node:readline` would also split at U+2028, which a line of JSON may contain. */
 
 /** The most characters of one line; a longer one is cut, so that output without line ends cannot fill the memory. */
 export const lineMax: number = 64 * 1024;

@@ -1,4 +1,4 @@
-/** Decides which nodes share a process under `--processes`, and says so. Source: docs/internals/threads.md, Nodes that share a process. */
+/** Decides which nodes share a process under `--processes`, and says so. Source: docs/internals/architecture.md, Nodes that share a process. */
 import { usableProcessors } from "../../../config/processors.ts";
 import { sharedProcessors } from "../../../config/shared-processors.ts";
 

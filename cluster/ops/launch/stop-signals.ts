@@ -79,6 +79,11 @@ export function listenToStopSignals(): StopSignals {
   };
 }
 
+/** A closed pipe or a full disk behind the output of a service only loses lines. */
+export function outliveOutput(): void {
+  for (const output of [process.stdout, process.stderr]) output.on("error", () => undefined);
+}
+
 /** Logs one line when `stop` aborts with a reason from `listenToStopSignals`. */
 export function logStop(stop: AbortSignal, logger: Logger): void {
   addAbortListener(stop, () => {

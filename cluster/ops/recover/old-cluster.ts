@@ -24,6 +24,8 @@ export type OldCluster = {
   readonly archives: readonly string[];
   /** The data folders of the gateways that were named as sources. */
   readonly replicas: readonly string[];
+  /** The copies of the log that the members next to the genesis have, whether or not they were named. */
+  readonly nearby: Pick<OldCluster, "archives" | "replicas">;
   readonly genesis: Genesis;
   /** Keys of clients and admins that get a folder in the new cluster; the others keep theirs elsewhere. */
   readonly keys: readonly KeyPair[];
@@ -74,12 +76,15 @@ export function findOldCluster(
       value: {
         ...sources,
         genesis: inBackup,
+        nearby: { archives: [], replicas: [] },
         keys: [],
         nodeConfigs: [],
         tlsPaths: [],
         known: undefined,
         gateway: undefined,
-        flaws: [],
+        flaws: [
+          "a backup has no keys or settings: to carry over the members' folders, recover again with --genesis and the genesis.json next to them",
+        ],
       },
     };
   }
@@ -150,16 +155,19 @@ function membersIn(
   const nodes = [...survivors, ...filesOf("node").flatMap((file) => usable(readNodeConfig(file, env, {})))];
   const clients = filesOf("client").flatMap((file) => usable(readClientConfig(file, env, {})));
   const admins = filesOf("admin").flatMap((file) => usable(readAdminConfig(file, env, {})));
-  const [gateway, ...more] = filesOf("gateway")
-    .flatMap((file) => usable(readGatewayConfig(file, env, {})))
-    .flatMap((config) =>
-      usable(readClientConfig(config.gateway.client, env, {})).map(({ client }) => ({ config, client: client.id })),
-    );
+  const gateways = filesOf("gateway").flatMap((file) => usable(readGatewayConfig(file, env, {})));
+  const nearby = {
+    archives: nodes.flatMap((one) => [join(one.node.data, "ledger.sqlite"), ...archivesOfNode(one)]).filter(existsSync),
+    replicas: gateways.map((one) => one.gateway.data).filter((data) => existsSync(join(data, "results.sqlite"))),
+  };
+  const [gateway, ...more] = gateways.flatMap((config) =>
+    usable(readClientConfig(config.gateway.client, env, {})).map(({ client }) => ({ config, client: client.id })),
+  );
   for (const { config } of more)
     flaws.push(`only one gateway carries over, and not the one with ${config.gateway.data}`);
   const keys = [...clients.map(({ client }) => client), ...admins.map(({ admin }) => admin)].flatMap(
     ({ key, passphraseCommand }) =>
       [key, nextKeyFile(key)].filter(existsSync).flatMap((file) => usable(readKeyFile(file, passphraseCommand))),
   );
-  return { keys, nodeConfigs: nodes, tlsPaths: tlsPathsIn({ admins, clients, nodes }), gateway, flaws };
+  return { nearby, keys, nodeConfigs: nodes, tlsPaths: tlsPathsIn({ admins, clients, nodes }), gateway, flaws };
 }

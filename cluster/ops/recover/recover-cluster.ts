@@ -31,7 +31,7 @@ import { createNodeStateMachine } from "../../replica/node-state-machine.ts";
 import { soundLogs } from "../../replica/sound-logs.ts";
 import { type Span, uncovered } from "../../replica/spans.ts";
 import { firstChangeOf } from "../init/first-change.ts";
-import type { InitOptions } from "../init/init-cluster.ts";
+import { type InitOptions, spansMachines } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
 import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
 import { type ContinuedState, continueState, noStateText } from "./continue-state.ts";
@@ -90,7 +90,7 @@ export async function recoverCluster(
     const { logs, folders, forks } = soundLogs({ ...sources, genesis, verify, copies, scratch, known, onProgress });
     for (const { file, index } of forks)
       throw new Error(
-        `${file} and another source have committed different entries by index ${index}: only a person can choose; leave one of the two out`,
+        `${file} and another source have committed different entries by index ${index}: only a person can choose; leave one of the two out, and move its folder away from the genesis`,
       );
     const last = logs[0]?.last ?? 0;
     const commitIndex = last === history?.end.index ? history.commitIndex : last;
@@ -147,7 +147,7 @@ async function found(
   const readOnly = options.writable ? "" : newest.readOnly;
   const configuration = { ...configurationOf(draft), readOnly };
   const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };
-  const withTls = options.tls ?? usedTls(options, newest);
+  const withTls = options.tls ?? (usedTls(options, newest) || spansMachines(options));
   const layout = await writeSuccessor(options, {
     genesis,
     keys: [...keys, ...options.keys],
@@ -201,8 +201,7 @@ async function writeSuccessor(options: RecoverOptions, plan: Plan): Promise<Chec
     };
   }
   for (const flaw of options.flaws) onWarning(flaw);
-  if (nodeConfigs.length === 0)
-    onWarning("no node's config.toml is here: set keepEntries and other settings again, and add --tls if it was on");
+  if (nodeConfigs.length === 0) onWarning("no node's config.toml is here: set keepEntries and other settings again");
   if (nodeConfigs.some(({ node }) => node.passphraseCommand !== undefined))
     onWarning(`the new nodes' keys are not encrypted: set passphraseCommand for each, and run ${juno} keys encrypt`);
   const settings = {

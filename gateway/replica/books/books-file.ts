@@ -50,7 +50,7 @@ CREATE TABLE month (
   account INTEGER, month INTEGER, amount TEXT, legs INTEGER, sum INTEGER, PRIMARY KEY (account, month)
 ) STRICT, WITHOUT ROWID`;
 
-/** Version 0.4 reads and writes a file with this index too, so it needs no new format. */
+/** Older files of the same format lack this index. */
 const journalIndex = "CREATE INDEX IF NOT EXISTS posting_by_day ON posting (book, body ->> 'day')";
 
 const isReversal = "body ->> 'reverses' IS NOT NULL";
@@ -150,7 +150,7 @@ export function* linesOf(
   to: number,
 ): Generator<Line, void, undefined> {
   const sql = "line WHERE account = ? AND (day, entry) > (?, ?) AND day <= ? ORDER BY day, entry LIMIT 256";
-  for (let last: typeof after | undefined = after; last !== undefined; ) {
+  for (let last: typeof after | undefined = after; last !== undefined;) {
     const lines: Line[] = select(file, sql, account, last.day, last.entry, to).map((row) => ({
       ...totalOf(row),
       day: Number(row.day),
@@ -176,7 +176,7 @@ export function* postingsOf(
 ): Generator<Pick<PostedEntry, "entry" | "posting">, void, undefined> {
   const ofDay = "posting WHERE book = ? AND body ->> 'day' = ? AND entry > ? ORDER BY entry LIMIT 256";
   const later = "posting WHERE book = ? AND body ->> 'day' BETWEEN ? AND ? ORDER BY body ->> 'day', entry LIMIT 256";
-  for (let { day, entry } = after; ; ) {
+  for (let { day, entry } = after; ;) {
     const rest = select(file, ofDay, book, day, entry);
     const rows = rest.length > 0 ? rest : select(file, later, book, day + 1, to);
     if (rows.length === 0) return;
@@ -191,7 +191,7 @@ export function* postingsOf(
 /** A book's reversals, by entry. */
 export function* reversalsOf(file: BooksFile, book: number): Generator<Posting, void, undefined> {
   const sql = `posting INDEXED BY reversal WHERE book = ? AND ${isReversal} AND entry > ? ORDER BY entry LIMIT 256`;
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const rows = select(file, sql, book, after);
     for (const { body } of rows) yield JSON.parse(String(body));
     after = integerOf(rows.at(-1)?.entry);

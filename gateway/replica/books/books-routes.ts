@@ -15,6 +15,7 @@ import {
   foundPostingSchema,
   journalSchema,
   problemAnswer,
+  staleParameter,
   statementSchema,
   usedReferenceSchema,
 } from "../../http/schemas.ts";
@@ -66,6 +67,7 @@ const ofBook = {
     .optional()
     .describe("Unless the book is the first of this name: @NAME, key:HASH, or a principal as JSON."),
   atLeast: atLeastParameter(),
+  stale: staleParameter(),
 };
 const formats = {
   format: z.enum(["json", "csv"]).default("json").describe("csv: a file for spreadsheets, instead of JSON."),
@@ -160,10 +162,14 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       id: "listBooks",
       path: "/v1/books",
       summary: "The books of std/books",
-      query: { name: z.string().optional().describe("Only books of this name."), atLeast: atLeastParameter() },
+      query: {
+        name: z.string().optional().describe("Only books of this name."),
+        atLeast: atLeastParameter(),
+        stale: staleParameter(),
+      },
       answers: { 200: { about: "The books.", schema: bookListSchema } },
-      handle: ({ query: { name, atLeast }, signal }) =>
-        answer(parts, { signal, atLeast }, async () => {
+      handle: ({ query: { name, atLeast, stale }, signal }) =>
+        answer(parts, { signal, atLeast, stale }, async () => {
           const at = parts.state.appliedIndex();
           const key = name === undefined ? [] : [name];
           const books = hasBooks(parts)
@@ -194,8 +200,10 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       query: statementQuery,
       answers: { 200: { about: "A page of the statement.", schema: statementSchema }, 410: gone },
       handle: ({ params: { book: name }, query, signal }) =>
-        answer(parts, { signal, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) }, () =>
-          statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        answer(
+          parts,
+          { signal, stale: query.stale, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) },
+          () => statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
         ),
     }),
     ...postingRoutes(parts),
@@ -214,8 +222,10 @@ function postingRoutes(parts: Parts): readonly Route[] {
       query: journalQuery,
       answers: { 200: { about: "A page of the journal.", schema: journalSchema }, 410: gone },
       handle: ({ params: { book: name }, query, signal }) =>
-        answer(parts, { signal, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) }, () =>
-          journalAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        answer(
+          parts,
+          { signal, stale: query.stale, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) },
+          () => journalAnswer(parts, { name, keeper: query.keeper, signal }, query),
         ),
     }),
     route({
@@ -231,8 +241,8 @@ function postingRoutes(parts: Parts): readonly Route[] {
           schema: z.object({ index: z.int(), used: z.array(usedReferenceSchema) }),
         },
       },
-      handle: ({ params: { book: name }, query: { keeper, atLeast, refs }, signal }) =>
-        answer(parts, { signal, atLeast }, () =>
+      handle: ({ params: { book: name }, query: { keeper, atLeast, stale, refs }, signal }) =>
+        answer(parts, { signal, atLeast, stale }, () =>
           withLines(parts, { name, keeper, signal }, async (source) =>
             withList(
               json({ index: source.at }),
@@ -251,8 +261,8 @@ function postingRoutes(parts: Parts): readonly Route[] {
       params,
       query: { ...ofBook, ref: z.string().describe("The reference.") },
       answers: { 200: { about: "The posting.", schema: foundPostingSchema }, 410: gone },
-      handle: ({ params: { book: name }, query: { keeper, atLeast, ref }, signal }) =>
-        answer(parts, { signal, atLeast }, async () =>
+      handle: ({ params: { book: name }, query: { keeper, atLeast, stale, ref }, signal }) =>
+        answer(parts, { signal, atLeast, stale }, async () =>
           json(
             withRecord(parts, await withLines(parts, { name, keeper, signal }, (source) => readPosting(source, ref))),
           ),

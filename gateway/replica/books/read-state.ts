@@ -43,9 +43,9 @@ async function rowsOf({ state, at }: StateAt, table: string, key: readonly unkno
   const found = findTable(state.machine.contracts, `${booksModule}.${table}`);
   if (!found.ok) throw new Refusal("not-found", found.reason);
   const rows: JsonRow[] = [];
-  for (let after: string | null = ""; after !== null; ) {
+  for (let after: string | null = ""; after !== null;) {
     const request = { key, after, limit: rowsPerPageMax };
-    const page = await readPage(found.value, request, state.appliedIndex, { past: state.past, at });
+    const page = await readPage(found.value, request, { past: state.past, at });
     // All other parts of a key are texts.
     if (!page.ok) throw new Refusal("malformed", page.reason.replace(/^key\[\d\]/, "keeper"));
     rows.push(...page.value.rows);

@@ -1,6 +1,6 @@
 /**
  * The volumes of a running gateway: the parts of the log before the replica's own, also those of earlier clusters. They may overlap, and
- * may leave gaps. Source: docs/operating/history.md.
+ * may leave gaps. Source: docs/operating/storage-and-backup.md.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -4,9 +4,11 @@
  *
  * Rule  the gateway's present files are only read
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { base64 } from "@scure/base";
 import { continueState } from "../../../cluster/ops/recover/continue-state.ts";
 import type { Trust } from "../../../cluster/replica/known-log.ts";
 import { type LogCopy, openLogCopy, unlessDamaged } from "../../../cluster/replica/log-copy.ts";
@@ -15,7 +17,6 @@ import { type Span, spansText, uncovered } from "../../../cluster/replica/spans.
 import { inheritOwner, makeFolder } from "../../../ledger/inherit-owner.ts";
 import { snapshotFile } from "../../../ledger/snapshots/snapshot-files.ts";
 import { lockFile } from "../../../ledger/store/lock.ts";
-import { base64Of } from "../../../sdk/base64.ts";
 import { configurationOf } from "../../../wire/configuration.ts";
 import { ConfigurationProof } from "../../../wire/gen/juno.ts";
 import { originIndexOf } from "../../../wire/genesis.ts";
@@ -145,7 +146,7 @@ function checkSources(run: Run, { era, trust, own }: Omit<Sources, "sound">, fil
   const [longest] = files
     .filter((one) => !sound.forks.some(({ file }) => file === one.file))
     .sort((a, b) => b.proofs.length - a.proofs.length);
-  const proofs = longest?.proofs.map((one) => base64Of(ConfigurationProof.encode(one).finish())) ?? [];
+  const proofs = longest?.proofs.map((one) => base64.encode(ConfigurationProof.encode(one).finish())) ?? [];
   saveChanges(era, { index: longest?.changes.at(-1)?.origin.index ?? 0, proofs });
   return { era, trust, own, sound };
 }

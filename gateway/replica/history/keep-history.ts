@@ -75,7 +75,7 @@ export async function keepHistory(keeping: Keeping): Promise<void> {
 
 async function repeat(keeper: Keeper, job: (keeper: Keeper) => Promise<void>): Promise<void> {
   const { signal, replica, onNote } = keeper;
-  for (let reported = ""; await sleep(lookMs, true, { signal }).catch(() => false); ) {
+  for (let reported = ""; await sleep(lookMs, true, { signal }).catch(() => false);) {
     try {
       if (replica.progress().failure === undefined) await job(keeper);
     } catch (error) {

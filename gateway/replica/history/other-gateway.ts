@@ -3,14 +3,15 @@
  *
  * Rule  nothing in it is trusted: its changes of the members are proved again, and its results are computed again
  */
+
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { base64 } from "@scure/base";
 import type { Trust } from "../../../cluster/replica/known-log.ts";
 import { type LogCopy, unlessDamaged } from "../../../cluster/replica/log-copy.ts";
 import { readGenesisFile } from "../../../config/files/genesis-file.ts";
 import { flawOfPublicKey } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";
-import { bytesOfBase64 } from "../../../sdk/base64.ts";
 import { type InForce, inForceAtFirst } from "../../../wire/configuration.ts";
 import { followProof } from "../../../wire/configuration-proof.ts";
 import { decode, open } from "../../../wire/envelope.ts";
@@ -55,11 +56,11 @@ export function openGatewayCopies(
 function savedProofs(data: string, cluster: Digest): readonly ConfigurationProof[] {
   const { changes, proofs = [] } = readChanges({ folder: eraFolder(data, cluster) });
   const inAnswers = changes.flatMap((frame) => {
-    const answer = open(bytesOfBase64(frame), cluster);
+    const answer = open(base64.decode(frame), cluster);
     return answer.ok && answer.value.body.$case === "configurationResponse" ? answer.value.body.value.proofs : [];
   });
   const bare = proofs.map(
-    (text) => decode(proto.ConfigurationProof, bytesOfBase64(text)) as ConfigurationProof | undefined,
+    (text) => decode(proto.ConfigurationProof, base64.decode(text)) as ConfigurationProof | undefined,
   );
   return [...inAnswers, ...bare]
     .filter((proof) => proof !== undefined)

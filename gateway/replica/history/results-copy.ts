@@ -47,7 +47,7 @@ function openCopy(folder: string, cluster: Digest, opened: DisposableStack): Res
     read: (from, to) => {
       const segments: Segment[] = [];
       let hash: Digest | undefined;
-      for (let next: number = from; next <= to; ) {
+      for (let next: number = from; next <= to;) {
         const chunk = chunkAt(next);
         if (!sameBytes(hash ?? chunk.prevHash, chunk.prevHash)) throw new Damaged(`at entry ${next}`);
         const segment = checkedSegment(chunk, reader);

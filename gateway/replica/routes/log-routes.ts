@@ -20,7 +20,7 @@ import { behind } from "../progress.ts";
 import { waitForProof } from "../proof.ts";
 import { findTable, namesOfRow } from "../table-pages.ts";
 import { endOf, firstSince, readTime } from "../time-range.ts";
-import { warningsOfFilter } from "../unknown-filters.ts";
+import { flawOfFilter } from "../unknown-filters.ts";
 import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "./event-stream.ts";
 
 /** `origin` is the last index that a recovered cluster took over. */
@@ -61,6 +61,11 @@ const selection = {
 };
 const paging = {
   ...selection,
+  before: z
+    .int()
+    .min(1)
+    .optional()
+    .describe("With a negative `from`: the last entries below this index that pass the filters."),
   limit: z.int().min(1).max(entriesPerPageMax).default(100).describe("The most entries."),
   stale: staleParameter(),
 };
@@ -168,19 +173,27 @@ async function beyondTheEnd(
   return problem("gone", detail, { first: results.first });
 }
 
+/** Entries from before rules 4 have no time, so a period that reaches back to them would silently lack them. */
+function flawOfPeriod({ results }: Freshness, from: number, since: number | undefined): string | undefined {
+  const { firstTimed = results.last + 1 } = results;
+  // Entry 1 of a new cluster only sets its rules.
+  if (firstTimed <= Math.max(2, results.first, from)) return undefined;
+  if (since !== undefined && since > (results.timeOf(firstTimed) ?? Number.POSITIVE_INFINITY)) return undefined;
+  return `the entries before ${firstTimed} are from before rules 4, and have no time; start from ${firstTimed}, or select by index`;
+}
+
 /** Or why it cannot be applied. */
 async function filterOf(
   { replica, contracts, newest }: Parts,
-  { query, warnings, signal }: Call<Selection>,
+  { query, signal }: Call<Selection>,
 ): Promise<Filter | Answer> {
   const { client, account, module, event, table, key, text, typed, reports } = query;
   const since = query.since === undefined ? undefined : readTime(query.since, "first");
   const until = query.until === undefined ? undefined : readTime(query.until, "last");
   if (since !== undefined && until !== undefined && since > until)
     return problem("malformed", "until: it is before `since`");
-  const { firstTimed = Number.POSITIVE_INFINITY } = replica.results;
-  if ((since ?? until) !== undefined && query.from < firstTimed && firstTimed > Math.max(1, replica.results.first))
-    warnings.push("entries from before rules 4 have no time, so `since` and `until` leave them out");
+  const untimed = (since ?? until) === undefined ? undefined : flawOfPeriod(replica, query.from, since);
+  if (untimed !== undefined) return problem("malformed", untimed);
   const filter = {
     since,
     until,
@@ -197,7 +210,10 @@ async function filterOf(
   // After a start, the state lacks the modules of stored entries for a moment.
   const needsModules = filter.isTyped || (module ?? event ?? table) !== undefined;
   if (needsModules && replica.progress().applied < replica.results.last) return behind(replica.progress());
-  warnings.push(...warningsOfFilter(contracts, query));
+  if (flawOfFilter(contracts, query) !== undefined && !(await waitUntilCurrent(replica, signal)))
+    return behind(replica.progress());
+  const flaw = flawOfFilter(contracts, query);
+  if (flaw !== undefined) return problem("not-found", flaw);
   if (table === undefined) return key === undefined ? filter : problem("malformed", "key: it needs `table`");
   if (!findTable(contracts, table).ok && !(await waitUntilCurrent(replica, signal))) return behind(replica.progress());
   const found = findTable(contracts, table, newest && namedMembersOf(newest().configuration));
@@ -209,7 +225,9 @@ async function filterOf(
 async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
   const { replica } = parts;
   // During a long replay, the pages that are there already can be read.
-  const { from } = call.query;
+  const { from, before } = call.query;
+  if (before !== undefined && from >= 0)
+    return problem("malformed", "before: it needs a negative `from`, such as from=-100");
   const isOld = !replica.progress().isReady && from >= 0 && from + call.query.limit <= replica.results.last;
   const wanted = isOld || call.query.stale === 1 ? 0 : replica.written.index;
   if (!(await waitForReplica(replica, () => replica.results.last >= wanted, atLeastMs, call.signal)))
@@ -225,7 +243,7 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   const { results } = replica;
   const read = async (chosen: Filter = filter): Promise<Page & { readonly timedUpTo: number }> => ({
     timedUpTo: results.timedUpTo,
-    ...(await (from < 0 && filter.hidesReports
+    ...(await (before !== undefined || (from < 0 && filter.hidesReports)
       ? readNewest(parts, upTo, chosen, call)
       : readPage(parts, { start, upTo }, chosen, call))),
   });
@@ -267,7 +285,7 @@ async function readNewest(
   filter: Filter,
   { query, signal }: Call<Values<typeof paging>>,
 ): Promise<Page> {
-  const next = Math.min(endOf(results, filter).index, upTo) + 1;
+  const next = Math.min(endOf(results, filter).index + 1, upTo + 1, query.before ?? Number.POSITIVE_INFINITY);
   const wanted = Math.min(-query.from, query.limit);
   const page: string[] = [];
   for (
@@ -275,7 +293,7 @@ async function readNewest(
     page.length < wanted && bytes <= pageBytesMax && !signal.aborted;
     await nextTurn()
   ) {
-    const newest = results.lastCommandBefore(before) as LogIndex;
+    const newest = (filter.hidesReports ? results.lastCommandBefore(before) : before - 1) as LogIndex;
     const chunk = newest < unbrokenFrom(results) ? undefined : results.chunkAt(newest);
     if (chunk === undefined && progress().history !== undefined) return { page, next: results.first - 1 };
     if (chunk === undefined) break;
@@ -331,8 +349,9 @@ async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer
   if (typeof start !== "number") return start;
   const refusal = await beyondTheEnd(parts, start, signal);
   if (refusal !== undefined) return refusal;
-  // A reader that comes from another gateway may know a table that is not published here yet.
-  if (query.table !== undefined && !findTable(parts.contracts, query.table).ok)
+  // A reader that comes from another gateway may know a module that is not published here yet.
+  const lacksTable = query.table !== undefined && !findTable(parts.contracts, query.table).ok;
+  if (lacksTable || flawOfFilter(parts.contracts, query) !== undefined)
     await waitForReplica(replica, () => replica.progress().applied >= start - 1, atLeastMs, signal);
   const filter = await filterOf(parts, call);
   if ("status" in filter) return filter;

@@ -110,7 +110,7 @@ export function stateRoutes(replica: Source, prover: Prover, versions: VersionWa
       summary: "Evaluates an expression over a contract's state",
       about:
         "This gateway's copy of the ledger answers, or the validators for a receipt. With `atLeast`, it first waits until that entry has taken effect.",
-      query: { receipt: receiptParameter() },
+      query: { receipt: receiptParameter(), stale: staleParameter() },
       body: {
         about: "A published module, and an expression of its language.",
         schema: questionSchema,
@@ -247,14 +247,15 @@ function describe({ state }: Replica, path: string, hash: string): Described | u
 function queryAnswer(...[replica, prover, versions, call]: Parameters<typeof answerQuery>): Promise<Answer> {
   const answer = (): Promise<Answer> => answerQuery(replica, prover, versions, call);
   const usesNames = replica.state.genesis.application === undefined && namesUsedIn(call.body.expression).length > 0;
-  return usesNames ? readWithMembers(replica, call.signal, answer) : answer();
+  const wait = { signal: call.signal, mayBeStale: call.query.stale === 1 };
+  return usesNames ? readWithMembers(replica, wait, answer) : answer();
 }
 
 async function answerQuery(
   replica: Source,
   prover: Prover,
   versions: VersionWatch,
-  { body, query, signal, warnings }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
+  { body, query, signal, warnings }: Call<{ receipt: number; stale: number }, z.output<typeof questionSchema>>,
 ): Promise<Answer> {
   const { module, atLeast } = body;
   const isOpaque = replica.state.genesis.application !== undefined;
@@ -266,7 +267,7 @@ async function answerQuery(
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>
-    whenFresh(replica, { signal, atLeast }, async () => {
+    whenFresh(replica, { signal, atLeast, stale: query.stale }, async () => {
       const lacksModule = !isOpaque && !replica.state.machine.contracts.machine.names.has(module);
       let outcome = await queryInTurns(replica.checker, text, signal);
       // An upgrade may add the field or the function that it names.

@@ -15,7 +15,7 @@ import { untilModuleIsCurrent } from "../later-upgrades.ts";
 import { firstIndexOf } from "../past-rows.ts";
 import { behind } from "../progress.ts";
 import type { Replica } from "../replica.ts";
-import { Forgotten, findTable, type PageRequest, readPage } from "../table-pages.ts";
+import { cursorForm, Forgotten, findTable, indexOfCursor, type PageRequest, readPage } from "../table-pages.ts";
 
 const pageSchema = z.object({
   index: z.int(),
@@ -39,33 +39,37 @@ export function tableRoutes(replica: Replica & Freshness, versions: VersionWatch
         limit: z.int().min(1).max(rowsPerPageMax).default(100).describe("The most rows."),
         after: z
           .string()
-          .regex(/^[\w.-]*$/, "expected the `next` of a page")
+          .regex(cursorForm, "expected the `next` of a page")
           .optional()
-          .describe("The `next` of the previous page."),
+          .describe("The `next` of the previous page. All pages show the state of the first."),
         atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
         stale: staleParameter(),
         at: z
           .string()
           .regex(/^(now|\d{1,15})$/, "expected an index, or now")
-          .optional()
-          .describe("The rows as of this recent index. Give `now` for a first page, and its `index` for the others."),
+          .default("now")
+          .describe("The rows as of this recent index."),
       },
       answers: {
         200: { about: "`rows`, as of `index`.", schema: pageSchema },
-        410: problemAnswer("The state at `at` is no longer known; the earliest one is `first`."),
+        410: problemAnswer("The state of this listing is no longer known; the earliest one is `first`."),
       },
-      handle: ({ params, query, signal, warnings }) => {
+      handle: async ({ params, query, signal, warnings }) => {
         const names = namesInJson([query.key, query.where]);
         warnings.push(...warningsOfReplacedKeys(namedMembersOf(replica.newest().configuration), names));
-        const atLeast = Math.max(query.atLeast, query.at === "now" ? 0 : Number(query.at ?? 0));
+        const listed = indexOfCursor(query.after);
+        const at = query.at === "now" ? listed : Number(query.at);
+        if (listed !== undefined && at !== listed)
+          return problem("malformed", `at: this listing shows index ${listed}; leave out at, or start it again`);
+        const atLeast = Math.max(query.atLeast, at ?? 0);
         return whenFresh(replica, { signal, atLeast, stale: query.stale }, async () => {
-          const answer = await pageAnswer(replica, params.table, query);
+          const answer = await pageAnswer(replica, params.table, query, at);
           // A later entry may bring the table, or the field that `where` names.
           const mayBeTooEarly = answer.status === 404 || (answer.status === 400 && query.where !== undefined);
           if (!mayBeTooEarly) return answer;
           const { path } = splitTable("", params.table);
           if (!(await untilModuleIsCurrent(replica, path, versions, signal))) return behind(replica.progress());
-          return pageAnswer(replica, params.table, query);
+          return pageAnswer(replica, params.table, query, at);
         });
       },
     }),
@@ -75,14 +79,13 @@ export function tableRoutes(replica: Replica & Freshness, versions: VersionWatch
 async function pageAnswer(
   { state: { machine, appliedIndex, past }, newest }: Replica,
   table: string,
-  query: PageRequest & { readonly at?: string | undefined },
+  query: PageRequest,
+  at: number | undefined,
 ): Promise<Answer> {
   const found = findTable(machine.contracts, table, namedMembersOf(newest().configuration));
   if (!found.ok) return problem("not-found", found.reason);
-  const moment =
-    query.at === undefined ? undefined : { past, at: query.at === "now" ? appliedIndex() : Number(query.at) };
   try {
-    const page = await readPage(found.value, query, appliedIndex, moment);
+    const page = await readPage(found.value, query, { past, at: at ?? appliedIndex() });
     if (!page.ok) return problem("malformed", page.reason);
     const { rows, ...rest } = page.value;
     return withList(json(rest), "rows", rows, JSON.stringify);
@@ -90,7 +93,7 @@ async function pageAnswer(
     if (!(error instanceof Forgotten)) throw error;
     const first = firstIndexOf(past, found.value.table);
     const why = first > past.first ? "its module was published or upgraded there" : "it keeps only recent changes";
-    const detail = `this gateway knows ${table} from index ${first} on, since ${why}; ask for a later index`;
+    const detail = `this gateway knows ${table} from index ${first} on, since ${why}; ${query.after ? "start the listing again" : "ask for a later index"}`;
     return problem("gone", detail, { first });
   }
 }

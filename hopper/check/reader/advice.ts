@@ -5,7 +5,7 @@ const advice: ReadonlyMap<string, string> = new Map([
   ["`", 'a text stands in "double quotes"'],
   ['"', 'a text ends on its line; after a backslash stands ", \\, n or t'],
   ["%", "a fraction is written without spaces, 1%3, and five per cent as 0.05; a remainder is `remainder(a, b)`"],
-  ["^", "there is no operator for powers: docs/hopper/finance.md has a function"],
+  ["^", "there is no operator for powers: docs/hopper/std.md has a function"],
   ["&", "and is `&&`"],
   ["|", "or is `||`; in a `match`, `|` stands only between the alternatives of one case"],
   ["return", "the last expression of a body is its result"],

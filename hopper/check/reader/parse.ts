@@ -37,6 +37,7 @@ export function parseModule(source: string): Parsed {
   const nowhere = { start: 0, end: 0 };
   const empty: Module = {
     path: { name: "", span: nowhere },
+    follows: null,
     authority: null,
     uses: [],
     declarations: [],
@@ -58,7 +59,8 @@ export function parseModule(source: string): Parsed {
     expect(cursor, "module");
     const path = readPath(cursor);
     if (path.name.includes("/")) cursor.found.push(...refuseLongName(path.name, path.span));
-    return { path, authority: take(cursor, "upgrade") && expect(cursor, "by") ? readExpr(cursor) : null };
+    const follows = checkerRules() >= 7 ? readPin(cursor) : null;
+    return { path, follows, authority: take(cursor, "upgrade") && expect(cursor, "by") ? readExpr(cursor) : null };
   });
   const uses: Use[] = [];
   const declarations: Declaration[] = [];
@@ -94,14 +96,16 @@ function readPath(cursor: Cursor): Name {
   return { name, span: { start: first.span.start, end: endOf(cursor) } };
 }
 
+function readPin(cursor: Cursor): Name | null {
+  if (!take(cursor, "#")) return null;
+  const { text, span } = next(cursor);
+  return { name: text.replaceAll('"', ""), span };
+}
+
 function readUse(cursor: Cursor): Use {
   const { start } = next(cursor).span;
   const path = readPath(cursor);
-  let hash: Name | null = null;
-  if (take(cursor, "#")) {
-    const { text, span } = next(cursor);
-    hash = { name: text.replaceAll('"', ""), span };
-  }
+  const hash = readPin(cursor);
   const names = take(cursor, "(") ? readList(cursor, ")", () => readName(cursor)) : null;
   const alias = take(cursor, "as") ? readName(cursor) : null;
   return { path, hash, names, alias, span: { start, end: endOf(cursor) } };

@@ -78,7 +78,7 @@ export function readTokens(source: string): {
   const wrong: Diagnostic[] = [];
   let starts = true;
   let lineStart = 0;
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     const found = match(source, at);
     if (found === null) {
       const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
@@ -145,7 +145,7 @@ export function splitLiterals(
   if (source.length > splitLettersMax || !source.isWellFormed() || deceiving.test(source)) return undefined;
   const literals: LiteralToken[] = [];
   let form = "";
-  for (let at = 0; literals.length <= countMax; ) {
+  for (let at = 0; literals.length <= countMax;) {
     toNextLiteral.lastIndex = at;
     toNextLiteral.test(source);
     const start = toNextLiteral.lastIndex;

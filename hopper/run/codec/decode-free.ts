@@ -34,7 +34,7 @@ function readPart(input: KeyInput, order: string): Value {
     case freeKinds.bytes:
       return readKeyBytes(input, order);
     case freeKinds.rat:
-      return readRat(input, true);
+      return readRat(input, "none");
     case freeKinds.list: {
       const count = readNumber(input);
       if (count === 0) return emptyList;

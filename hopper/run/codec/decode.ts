@@ -34,8 +34,7 @@ import { keyBytes, recentKeyAt } from "./recent-keys.ts";
 import { planOfKey, readStoredEntry } from "./stored-keys.ts";
 
 export type Decoded =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly reason: string; readonly at: number };
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly reason: string; readonly at: number };
 
 /** Finds the module of a stored function by its hash in hex. */
 export type FindModule = (hash: string) => Linked | undefined;
@@ -144,7 +143,7 @@ function newReader(shape: Shape, shapes: readonly NamedShape[]): Reader {
     case "Text":
       return readText;
     case "Rat":
-      return (source) => leave(source, readRat(enter(source), source.modules !== undefined));
+      return (source) => leave(source, readRat(enter(source), checkedFractions(source)));
     case "Bytes":
     case "Id":
       return (source) => leave(source, readBytes(enter(source)));
@@ -161,6 +160,11 @@ function newReader(shape: Shape, shapes: readonly NamedShape[]): Reader {
     case "function":
       return (source) => leave(source, readClosure(enter(source), shape, shapes));
   }
+}
+
+function checkedFractions({ isTrusted, modules }: Source): Parameters<typeof readRat>[1] {
+  if (isTrusted) return "none";
+  return modules === undefined ? "all" : "short";
 }
 
 function enter(source: Source): Source {

@@ -1,6 +1,8 @@
 /**
  * The small record of a type that was decoded last. The next one is often the same, such as the unit of a coin. It is then the same
  * object too, which rows share, and whose encoding and weight are cached.
+ *
+ * Gain: without it, a transfer takes 1.12 times as long. Test: test/hopper/run/caches.test.ts
  */
 
 import type { Value } from "../value.ts";

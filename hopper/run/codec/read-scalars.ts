@@ -107,14 +107,16 @@ export function readNat(input: Input): Int {
   return isNegative(value) ? refuse("a natural number below 0") : value;
 }
 
-/** `isStored` says that the machine has written it. */
-export function readRat(input: Input, isStored: boolean): Rat {
+/**
+ * `checks` says which fractions are checked for being reduced. The machine stores only reduced ones, and a gcd takes more time than reading
+ * a row is charged for.
+ */
+export function readRat(input: Input, checks: "all" | "short" | "none"): Rat {
   if (readByte(input) !== 0xd8 || readByte(input) !== 0x1e || readByte(input) !== 0x82)
     refuse("a fraction was expected");
   const n = readInt(input);
   const d = readInt(input);
-  // The machine stores only reduced fractions, and the gcd of long numbers takes more time than reading a row is charged for.
-  const isChecked = !isStored || (typeof n === "number" && typeof d === "number");
+  const isChecked = checks === "all" || (checks === "short" && typeof n === "number" && typeof d === "number");
   if (d === 0 || isNegative(d) || (isChecked && gcd(n, d) !== 1)) refuse("a fraction that is not reduced");
   return { n, d };
 }

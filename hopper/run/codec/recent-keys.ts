@@ -1,6 +1,8 @@
 /**
  * The principals of keys that were decoded or printed recently. Commands and outcomes name the same few keys again and again, and V8
  * compares and hashes one flat string several times as fast as slices of commands.
+ *
+ * Gain: without it, a transfer in `bench hopper` takes 1.1 to 1.2 times as long. Test: test/hopper/run/caches.test.ts
  */
 
 import { type Data, principal } from "../value.ts";

@@ -4,6 +4,8 @@
  *
  *   v            the value                        p0 p1 ...   its parts, and theirs
  *   w            the functions that encode or weigh a part without parts of its own
+ *
+ * Gain: without it, a transfer takes 1.17 times as long. Test: test/hopper/run/straight.test.ts
  */
 import { limits } from "../../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../ir/ir.ts";

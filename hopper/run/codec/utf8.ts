@@ -97,8 +97,7 @@ const lenient = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 const encoder = new TextEncoder();
 
 export type DecodedText =
-  | { readonly ok: true; readonly text: string }
-  | { readonly ok: false; readonly position: number };
+  { readonly ok: true; readonly text: string } | { readonly ok: false; readonly position: number };
 
 /** Decodes the whole of `bytes`, or gives the offset of the first byte sequence that is not UTF-8. Does not keep `bytes`. */
 export function decodeUtf8(bytes: Uint8Array): DecodedText {

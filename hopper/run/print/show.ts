@@ -50,7 +50,8 @@ const unusual = /[^ !#-[\]-~]/;
 /** Up to this length a loop is faster than the regular expression. */
 const shortMax = 16;
 
-function isUsual(text: string): boolean {
+/** True if the text is printed as it is. */
+export function isUsual(text: string): boolean {
   if (text.length > shortMax) return !unusual.test(text);
   for (let i = 0; i < text.length; i++) if (!isPlainLetter(text.charCodeAt(i))) return false;
   return true;

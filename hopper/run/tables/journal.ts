@@ -96,6 +96,11 @@ export class Journal {
     if (addsOrRemoves) row.table.reorder(row);
   }
 
+  /** The rows that the command has written to, with their values before it. */
+  get writes(): readonly Pick<Touched, "table" | "key" | "before" | "row">[] {
+    return this.#touched;
+  }
+
   /** The number of changed rows, and the weight of what they held and hold: the cost of visiting them all. */
   touched(): { readonly rows: number; readonly weight: number } {
     let sum = 0;

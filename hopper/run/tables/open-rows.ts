@@ -1,6 +1,9 @@
 /**
  * Bounds the number and weight of rows that are objects, over all tables of a machine: the platform's collection of garbage stops the thread for longer the
  * more objects there are.
+ *
+ * Outcomes and hashes do not depend on which rows are open. Code that keeps a row from one command to the next must
+ * look at `isOpen` first.
  */
 import { type Page, pageRowsMax } from "./page.ts";
 import type { Pages } from "./pages.ts";

@@ -27,6 +27,17 @@ export function createAppliedTable(home: Home): Table {
   );
 }
 
+/** By path, the hashes of the keys that have signed a version of that module (state-machine/module-publishers.ts). */
+export function createPublishersTable(home: Home): Table {
+  const value = { of: "list", item: { of: "Bytes" } } as const;
+  return new Table(
+    `${lineage}/publishers`,
+    { name: "publishers", key: { of: "Text" }, value, withFunctions: false },
+    [],
+    home,
+  );
+}
+
 export function createOwnTables(home: Home): OwnTables {
   const table = (shape: IrTable): Table => new Table(`${lineage}/${shape.name}`, shape, [], home);
   return {

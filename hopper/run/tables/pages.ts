@@ -43,8 +43,8 @@ export type Form = {
   readonly nameOf: (bytes: string) => string;
 };
 
-/** Hears the length of a value that a search is about to decode, and may throw. */
-export type Decoding = { readonly beforeDecoding: (bytes: number) => void };
+/** Gets the bytes of a value that a search is about to decode, and may throw. */
+export type Decoding = { readonly beforeDecoding: (value: Span) => void };
 
 /** A borrowed row, with its page. */
 type Loan = { readonly row: Row; readonly page: Page };
@@ -115,7 +115,7 @@ export class Pages {
       return undefined;
     }
     const value = valueSpanAt(packed, place);
-    decoding?.beforeDecoding(value.end - value.start);
+    decoding?.beforeDecoding(value);
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
     const opened = this.#form.open(bytes, value);
     opened.packed = packed;
@@ -207,7 +207,7 @@ export class Pages {
 
   /** Rows in ascending order of their key bytes, starting at `from`. Rows may be added and removed meanwhile. */
   *ascending(from = ""): Generator<Row> {
-    for (let next: string | undefined = from; next !== undefined; ) {
+    for (let next: string | undefined = from; next !== undefined;) {
       const start: string = next;
       const at = indexIn(this.#pages, start);
       next = this.#pages[at + 1]?.from;

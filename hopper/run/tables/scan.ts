@@ -9,7 +9,7 @@ import { copyOf } from "../codec/byte-strings.ts";
 import { encoderOf, head } from "../codec/canonical.ts";
 import { afterItem } from "../codec/heads.ts";
 import type { Execution } from "../execution.ts";
-import { gasOfStoredParts } from "../parts-gas.ts";
+import { gasOfSmallParts, gasOfStoredParts } from "../parts-gas.ts";
 import { openTable } from "../steps.ts";
 import type { Data, Int, List, Value } from "../value.ts";
 import type { KeyRange } from "./page-order.ts";
@@ -120,7 +120,7 @@ function visit(scan: Scan, level: number, path: string, after: string | undefine
       if (piece === key) {
         charge(execution, order, key, execution.costs.write);
         const value = scan.table.keyOf(key);
-        execution.spend(gasOfStoredParts(execution, value, key.length));
+        execution.spend(gasOfSmallParts(execution, value, key.length));
         keys.push(value);
         scan.last = key;
       } else visit(scan, level + 1, piece, undefined);

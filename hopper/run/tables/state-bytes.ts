@@ -40,8 +40,7 @@ export type Recompile = (
 ) => { ir: IrModule; imports: readonly string[] };
 
 export type Restored =
-  | { readonly ok: true; readonly machine: Machine }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly machine: Machine } | { readonly ok: false; readonly reason: string };
 
 const notCanonical = { ok: false, reason: "not the canonical form of a state" } as const;
 

@@ -5,6 +5,7 @@ import type { IrTable, NamedShape, Shape } from "../../ir/ir.ts";
 import type { Span } from "../codec/byte-strings.ts";
 import { bytesOfText, type Encoder, encoderOf, textOfBytes, type Weigher, weigherFor } from "../codec/canonical.ts";
 import { decodeBy, decodeTrusted, type Encoded, type Reader, readerOf } from "../codec/decode.ts";
+import { hasFewParts } from "../codec/few-parts.ts";
 import type { Value } from "../value.ts";
 import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
@@ -35,6 +36,8 @@ export class Table {
   readonly id: string;
   /** Whether the keys are pairs of a unit and an account. */
   readonly hasUnits: boolean;
+  /** Whether the type of the keys bounds the number of their parts. */
+  readonly hasRecordKeys: boolean;
   /**
    * How often the rows were migrated. Code of versions before the last migration must not use them. While the table is closed, the number
    * is below 0, which matches no version.
@@ -63,6 +66,7 @@ export class Table {
     };
     this.#rows = new Pages(form, home.openRows);
     this.hasUnits = partsOfKey(shape)[0] !== undefined;
+    this.hasRecordKeys = hasFewParts(shape.key, shapes);
     this.#shape = shape;
     this.#shapes = shapes;
   }
@@ -188,7 +192,7 @@ export class Table {
         if (last !== undefined && last >= bytes) throw new Error(`rows of ${this.id} are not in order`);
         last = bytes;
         this.#keyBytesMax = Math.max(this.#keyBytesMax, bytes.length);
-        this.keyOf(bytes);
+        this.#decode(readerOf(this.#shape.key, this.#shapes), bytes, decodeBy);
         this.#valueOf(value, decodeBy);
       }
       this.#rows.append(packed);
@@ -198,9 +202,9 @@ export class Table {
     return next;
   }
 
-  /** The key with these canonical bytes. */
+  /** The key with these canonical bytes, which this node has written or checked. */
   keyOf(bytes: string): Value {
-    return this.#decode(readerOf(this.#shape.key, this.#shapes), bytes, decodeBy);
+    return this.#decode(readerOf(this.#shape.key, this.#shapes), bytes, decodeTrusted);
   }
 
   #valueOf(bytes: Encoded, decode: typeof decodeBy): Value {

@@ -10,6 +10,7 @@ import { signCard, writeCard } from "../../../cli/members/change/card.ts";
 import { renderAdminConfig } from "../../../config/admin-config.ts";
 import { renderGenesis } from "../../../config/files/genesis-file.ts";
 import { writeKeyFile } from "../../../config/files/key-file.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { clusterIdOf } from "../../../wire/genesis.ts";
 import type { NodeId } from "../../../wire/types.ts";
@@ -61,6 +62,7 @@ test("an operator adds and replaces nodes, and rotates a client's key", async (t
   t.is(JSON.parse(replaced.stdout)[0].index, 20);
 
   const before = readFileSync(join(dir, "client/key.pem"), "utf8");
+  await run("rules", String(newestRules), "--force");
   const rotated = await run("keys", "rotate", "tester");
   t.is(rotated.code, 0, rotated.stderr);
   t.regex(rotated.stderr, /client tester gets the key [0-9a-f]{64} \(the old key agreed\)/);
@@ -71,7 +73,7 @@ test("an operator adds and replaces nodes, and rotates a client's key", async (t
   const list = await run("member", "list");
   t.regex(
     list.stdout,
-    /^configuration #30, 1 of 1 admins approve changes\nROLE .*\nvalidator +1 +node1 +votes +0 +0\.2\.0/,
+    /^configuration #40, 1 of 1 admins approve changes\nROLE .*\nvalidator +1 +node1 +votes +0 +0\.2\.0/,
   );
   t.regex(list.stdout, /standby +5 +node5 +no answer/);
 });
@@ -93,10 +95,10 @@ test("what endangers the cluster needs --force, and mistakes change nothing", as
   t.is(forced.code, 0, forced.stderr);
   const moved = await run("member", "update", "node1", "--peers", "tcp://127.0.0.1:1");
   t.regex(moved.stderr, /node1 is at tcp:\/\/127\.0\.0\.1:1 for nodes and tcp:\/\/127\.0\.0\.1:\d+ for clients/);
-  for (const validator of cluster.validators) validator.isOld = true;
-  const old = await run("client", "add", "shop");
-  t.is(old.code, 1);
-  t.regex(old.stderr, /they run an older version of Juno/);
+  for (const validator of cluster.validators) validator.refusesRequests = true;
+  const unanswered = await run("client", "add", "shop");
+  t.is(unanswered.code, 1);
+  t.regex(unanswered.stderr, /they do not know any key/);
 });
 
 test("member list --wait shows a new validator that it could not reach while waiting", async (t) => {
@@ -145,7 +147,8 @@ function machineOf(t: ExecutionContext, dir: string, name: string): string {
 }
 
 test("a client's key and the admin's are on two machines", async (t) => {
-  const { cluster, dir } = await clusterWithFiles(t);
+  const { cluster, dir, run } = await clusterWithFiles(t);
+  await run("rules", String(newestRules), "--force");
   const [ada, tester] = [machineOf(t, dir, "ada"), machineOf(t, dir, "client")];
   const at = (folder: string, ...args: string[]) => runJunoHere([...args, "--dir", folder]);
   const before = readFileSync(join(tester, "client/key.pem"), "utf8");
@@ -167,7 +170,7 @@ test("a client's key and the admin's are on two machines", async (t) => {
   t.is(done.code, 0, done.stderr);
   t.not(readFileSync(join(tester, "client/key.pem"), "utf8"), before);
   t.false(existsSync(join(tester, "client/key.next.pem")));
-  t.is(cluster.changes.newest().origin.index as number, 10);
+  t.is(cluster.changes.newest().origin.index as number, 20);
   const check = await runJunoHere(["config", "check", join(tester, "client/config.toml")]);
   t.is(check.code, 0, check.stderr);
   const sent = await at(tester, "send", "CreateAccount Acct1");

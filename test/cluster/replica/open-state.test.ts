@@ -102,6 +102,7 @@ test.serial("an edited checkpoint does not change the state of a recovered clust
   await recover(true, "archived", "node1");
   t.deepEqual(genesisIn("archived").origin?.root, genesisIn("honest").origin?.root);
   for (const file of globSync(at("node1/data/ledger-*.sqlite"))) rmSync(file);
+  for (const other of globSync(at("{node[02-9],gateway}/data"))) rmSync(other, { recursive: true });
   t.regex(await recover(false, "alone", "node1"), /add another node's folder or a backup/);
 });
 

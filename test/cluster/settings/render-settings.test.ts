@@ -85,8 +85,8 @@ const settings: fc.Arbitrary<Sample> = fc.record(
   { requiredKeys: ["ship", "port"], noNullPrototype: true },
 ) as fc.Arbitrary<Sample>;
 
-test("whatever is rendered reads back equal, quotes and line ends in paths too", (t) => {
-  fc.assert(
+test("whatever is rendered reads back equal, quotes and line ends in paths too", async (t) => {
+  await fc.assert(
     fc.property(settings, (sample) => {
       t.deepEqual(read(renderSettings<Sample>("A ship.", sampleSections, sample)).settings, sample);
     }),

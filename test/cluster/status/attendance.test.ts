@@ -17,17 +17,13 @@ const attend = (statuses: readonly NodeStatus[], validators = statuses.length) =
 const tableOf = (statuses: readonly NodeStatus[]): string =>
   renderStatusTable(statuses.map((status) => ({ name: status.name, status })));
 
-test("of the 64 sets of links of four validators, 54 commit, and 23 under leaders of 0.11", (t) => {
-  const committing = (changes: Partial<NodeStatus>): number =>
-    subsetsOf(pairsOf(4)).filter((broken) => attend(statusesWith(4, broken, changes)).stop === undefined).length;
-  t.is(committing({ version: "0.12.0" }), 54);
-  t.is(committing({ version: "0.11.0" }), 23);
-  t.is(committing({ version: "0.11.0", throughLeaderFrom: 4 }), 54);
+test("of the 64 sets of links of four validators, 54 commit", (t) => {
+  t.is(subsetsOf(pairsOf(4)).filter((broken) => attend(statusesWith(4, broken)).stop === undefined).length, 54);
 });
 
-test("faultsLeft is the number of crashes that always leave a hub", (t) => {
+test("faultsLeft is the number of crashes that always leave a hub", async (t) => {
   const clusters = fc.integer({ min: 1, max: 8 }).chain((n) => fc.tuple(fc.constant(n), fc.subarray(pairsOf(n))));
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, ([count, broken]) => {
       const isLinked = (a: number, b: number) =>
         !broken.some((pair) => a !== b && pair.includes(a) && pair.includes(b));
@@ -56,22 +52,9 @@ test("each reason for a stop has its line, and broken links are named", (t) => {
     /WARNING: the link is broken between node0 and node2, between node1 and node3;/,
   );
   t.regex(bareQuorum(statusesWith(4, star), []) ?? "", /with these links, the next failure can stop/);
-  t.regex(
-    missingQuorum(statusesWith(4, ring, { version: "0.11.0" }), []) ?? "",
-    /^NO QUORUM: leaders before version 0.12/,
-  );
   const circle = pairsOf(7).filter(([a, b]) => b - a !== 1 && b - a !== 6);
   t.regex(missingQuorum(statusesWith(7, circle), []) ?? "", /^NO QUORUM: no validator has links to 4 others/);
   t.deepEqual(attend(statusesWith(7, circle)).cutOff, []);
-});
-
-test("0.11 commits without a fully linked quorum if a quorum hears a quorum", (t) => {
-  const broken: Pair[] = [
-    [0, 1],
-    [2, 3],
-    [4, 5],
-  ];
-  t.is(attend(statusesWith(7, broken, { version: "0.11.0" })).stop, undefined);
 });
 
 test("links count from five seconds after the replay, however long that took", (t) => {
@@ -104,4 +87,10 @@ test("a leaf of a star that is asked alone knows from its commits that the clust
   t.regex(missingQuorum(leaf({ leader: 3 }), []) ?? "", /no command is answered, unless the leader, node 3, reaches/);
   t.regex(missingQuorum(leaf({ leader: 3 }), [1, 2]) ?? "", /no command is answered$/);
   t.regex(missingQuorum(leaf({ sinceCommitMs: 1000 }), [3]) ?? "", /^NO QUORUM/, "its only peer is known to be down");
+});
+
+test("a validator that abstains is named, and is no vote", (t) => {
+  const statuses = statusesWith(4, []).map((status) => (status.id === 2 ? { ...status, isAbstaining: true } : status));
+  t.like(attend(statuses), { faultsLeft: 0 });
+  t.regex(tableOf(statuses), /WARNING: node2 does not vote in term \d+, .*restart the leader/);
 });

@@ -114,13 +114,13 @@ test("a brief status does not wait for the hash of the state, whenever it is ask
 test.serial("a request for the brief status after a pause does not make the node hash its state", async (t) => {
   const asked: Wanted[] = [];
   const { path } = await served(t, async (wanted) => sampleStatus({ name: `${asked.push(wanted)}` }));
-  const [slow, silent] = [connect({ path }), connect({ path })];
-  t.teardown(() => void [slow.destroy(), silent.destroy()]);
+  const slow = connect({ path });
+  t.teardown(() => void slow.destroy());
   await once(slow, "connect");
   for (let turn = 0; turn < 5; turn++) await nextTurn();
   slow.write("brief\n");
-  await Promise.all([once(slow, "data"), once(silent, "data")]);
-  t.deepEqual(asked.sort(), ["brief", "everything"], "a silent reader is one of an earlier version");
+  await once(slow, "data");
+  t.deepEqual(asked, ["brief"]);
 });
 
 test("a reader waits as long as it says, however long the answer takes, and forever if it says 0", async (t) => {

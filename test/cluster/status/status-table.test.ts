@@ -1,5 +1,5 @@
 import test from "ava";
-import { cpuPercent, renderStatusTable, type StatusRow } from "../../../cluster/status/status-table.ts";
+import { cpuPercent, renderStatusTable, type StatusRow, tableLines } from "../../../cluster/status/status-table.ts";
 import { sampleStatus } from "../sample-status.ts";
 
 const leader = sampleStatus({
@@ -12,10 +12,16 @@ const leader = sampleStatus({
   logHash: "eeee",
   stateHash: "ffff",
 });
+const load = {
+  seconds: 3,
+  threads: { actors: 0.4, "verify-2": 0.93 },
+  actors: {},
+  mailboxes: { log: 0.01, "consensus waiting room": 0.21 },
+};
 const rows: readonly StatusRow[] = [
   {
     name: "node0",
-    status: sampleStatus({ layout: "single", version: "0.2.0" }),
+    status: sampleStatus({ layout: "single", version: "0.2.0", load }),
     before: sampleStatus({ uptimeMs: 89_500, appliedIndex: 700, cpuMs: 44_750 }),
     rate: 1000,
     restarts: 0,
@@ -25,15 +31,15 @@ const rows: readonly StatusRow[] = [
   { name: "node3" },
 ];
 
-test("the whole table", (t) => {
+test("the whole table, in which node1 is too old to report its load", (t) => {
   t.is(
     renderStatusTable(rows),
     `\
-NODE   ROLE       TERM  LEADER  COMMIT  BEHIND  APPLIED  LOG HASH  CMD/S  CPU  MEMORY  VERSION  LAYOUT  MAILBOX  REJECTS  PEERS     UP  RESTARTS
-node0  follower      3       1    1200      90     1200  aaaaaaaa   1000  50%    200M  0.2.0    single      25%        3    2/3  1m30s         0
-node1  leader        3       1    1290       0     1290  eeee          -  50%    200M  -        -           25%        3    2/3  1m30s        12
-node2  crashed       -       -       -       -        -  -             -    -       -  -        -             -        -      -      -         3
-node3  no answer     -       -       -       -        -  -             -    -       -  -        -             -        -      -      -         -`,
+NODE   ROLE       TERM  LEADER  COMMIT  BEHIND  APPLIED  LOG HASH  CMD/S  CPU  MEMORY  VERSION  LAYOUT  REJECTS  PEERS     UP  RESTARTS  BUSIEST THREAD  FULLEST MAILBOX
+node0  follower      3       1    1200      90     1200  aaaaaaaa   1000  50%    200M  0.2.0    single        3    2/3  1m30s         0  verify-2 93%    consensus waiting room 21%
+node1  leader        3       1    1290       0     1290  eeee          -  50%    200M  -        -             3    2/3  1m30s        12  -               log 25%
+node2  crashed       -       -       -       -        -  -             -    -       -  -        -             -      -      -         3  -               -
+node3  no answer     -       -       -       -        -  -             -    -       -  -        -             -      -      -         -  -               -`,
   );
 });
 
@@ -65,20 +71,34 @@ test("without a launcher nobody knows the restarts, so the column is left out", 
   t.notRegex(renderStatusTable([{ name: "node1", status: leader }]), /RESTARTS/);
 });
 
-test("on a narrow screen the columns of least use are left out", (t) => {
+test("on a narrow screen the columns of least use are left out, and the load has a table of its own", (t) => {
   t.is(
     renderStatusTable(rows, { width: 79 }),
     `\
-NODE   ROLE       TERM  COMMIT  LOG HASH  CMD/S  CPU  MAILBOX  PEERS  RESTARTS
-node0  follower      3    1200  aaaaaaaa   1000  50%      25%    2/3         0
-node1  leader        3    1290  eeee          -  50%      25%    2/3        12
-node2  crashed       -       -  -             -    -        -      -         3
-node3  no answer     -       -  -             -    -        -      -         -`,
+NODE   ROLE       TERM  COMMIT  LOG HASH  CMD/S  CPU  PEERS  RESTARTS
+node0  follower      3    1200  aaaaaaaa   1000  50%    2/3         0
+node1  leader        3    1290  eeee          -  50%    2/3        12
+node2  crashed       -       -  -             -    -      -         3
+node3  no answer     -       -  -             -    -      -         -
+
+NODE   BUSIEST THREAD  FULLEST MAILBOX
+node0  verify-2 93%    consensus waiting room 21%
+node1  -               log 25%`,
   );
   t.is(
     renderStatusTable(rows, { width: 10 }),
     "NODE   ROLE       COMMIT\nnode0  follower     1200\nnode1  leader       1290\nnode2  crashed         -\nnode3  no answer       -",
   );
+});
+
+test("a live table keeps its columns when a flood begins", (t) => {
+  const idle = { ...load, threads: { actors: 0 }, mailboxes: { log: 0 } };
+  for (let width = 60; width < 190; width++) {
+    const [before, during] = [idle, load].map(
+      (one) => tableLines([{ name: "n", status: sampleStatus({ load: one }) }], { width })[0],
+    );
+    t.is(during, before);
+  }
 });
 
 test("a table never is wider than the screen, down to the columns that stay", (t) => {
@@ -109,7 +129,10 @@ test("a busy node shows its role if it answers, and what it reported last if it 
     `\
 NODE   ROLE            TERM  COMMIT  CMD/S  CPU
 node0  follower, busy     3    1200      -  50%
-node1  busy               3    1290      -    -`,
+node1  busy               3    1290      -    -
+
+NODE   BUSIEST THREAD  FULLEST MAILBOX
+node0  -               log 25%`,
   );
 });
 
@@ -127,10 +150,10 @@ test("colours: the title, each role, and a node that does not answer", (t) => {
   const candidate = { name: "c", status: sampleStatus({ name: "c", role: "candidate" }) };
   const starts = renderStatusTable([...rows, candidate], { colour: true })
     .split("\n")
-    .map((line) => [line.slice(0, line.indexOf("m") + 1), line.endsWith("\u001b[0m")]);
+    .map((line) => [line.slice(0, line.indexOf("m") + 1), line.slice(line.lastIndexOf("\u001b"))]);
   t.deepEqual(
     starts,
-    [1, 32, 34, 31, 31, 33].map((code) => [`\u001b[${code}m`, true]),
+    [1, 32, 34, 31, 31, 33].map((code) => [`\u001b[${code}m`, `\u001b[${code === 1 ? 22 : 39}m`]),
   );
   t.false(renderStatusTable(rows).includes("\u001b"));
 });
@@ -173,7 +196,7 @@ test("times are shown in two units, empty mailboxes and no peers as such", (t) =
     const [, row = ""] = renderStatusTable([{ name: "n", status: sampleStatus(changes) }]).split("\n");
     return row.split(/ +/);
   };
-  const up = (uptimeMs: number) => cells({ uptimeMs })[16];
+  const up = (uptimeMs: number) => cells({ uptimeMs })[15];
   t.deepEqual([0, 59_999, 60_000, 3_599_999, 3_600_000, 360_000_000].map(up), [
     "0s",
     "59s",
@@ -182,9 +205,9 @@ test("times are shown in two units, empty mailboxes and no peers as such", (t) =
     "1h00m",
     "100h00m",
   ]);
-  t.is(cells({ mailboxes: {} })[13], "0%");
-  t.is(cells({ mailboxes: { a: { depth: 3, max: 0 } } })[13], "0%");
-  t.is(cells({ peers: [] })[15], "0/0");
+  t.is(cells({ mailboxes: {} })[17], "-");
+  t.is(cells({ mailboxes: { a: { depth: 3, max: 0 } } })[17], "0%");
+  t.is(cells({ peers: [] })[14], "0/0");
   t.is(cells({ leader: null })[3], "-");
 });
 

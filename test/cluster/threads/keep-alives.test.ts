@@ -17,7 +17,7 @@ const step = fc.record({
   pauseMs: fc.nat(withinMs),
 });
 
-test("a connection that has asked gets a keep-alive for each silence, neither early nor late, and no other does", (t) => {
+test("a connection that has asked gets a keep-alive for each silence, neither early nor late, and no other does", async (t) => {
   let sent = 0;
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
     using timers = mock.timers;
@@ -47,6 +47,6 @@ test("a connection that has asked gets a keep-alive for each silence, neither ea
     timers.tick(withinMs / 2);
     return keepAlives.timer === undefined;
   });
-  fc.assert(property);
+  await fc.assert(property);
   t.true(sent > 100);
 });

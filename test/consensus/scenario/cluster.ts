@@ -57,10 +57,8 @@ export type Cluster = {
   readonly stop: (node: SimNode) => void;
   /** The connection from a peer to a node closes. */
   readonly disconnect: (peer: SimNode, node: SimNode) => void;
-  /** From now on the node neither announces pings nor sends any, like version 0.12. Its other rules are today's. */
-  readonly makeOlder: (node: SimNode) => void;
-  /** An older node restarts as today's version. Its store has no proof of its term. */
-  readonly upgrade: (node: SimNode) => void;
+  /** Restarts the node from a store without the proof of its term. */
+  readonly loseProof: (node: SimNode) => void;
 };
 
 /** A cluster that has just been started; `tell` is given each thing that happens, as one line. */
@@ -110,11 +108,7 @@ export function createCluster(crypto: SimCrypto, count: number, tell: (line: str
       postNow(node, { to: "consensus", mail: { kind: "disconnected", node: peer.id } });
       settle(state);
     },
-    makeOlder: (node) => {
-      state.older.add(node.id);
-      exchangeGreetings(state, node);
-    },
-    upgrade: (node) => upgrade(state, node),
+    loseProof: (node) => loseProof(state, node),
   };
 }
 
@@ -149,7 +143,7 @@ function createState(crypto: SimCrypto, count: number, tell: (line: string) => v
     applied: new Map(),
     ready: [],
     clocks: new Map(),
-    older: new Set(),
+    withoutProof: new Set(),
     heldDisks: new Set(),
     disks: new Map(),
   };
@@ -201,8 +195,6 @@ function start(state: State, node: SimNode): void {
   boot(node, surroundingsOf(state, node.id), nodeSeed(node.id));
   state.narrator.stepped(node);
   settle(state);
-  // A node starts as if all peers had announced pings.
-  if (state.older.size > 0) exchangeGreetings(state, node);
 }
 
 function end(state: State, node: SimNode): void {
@@ -211,22 +203,11 @@ function end(state: State, node: SimNode): void {
   state.narrator.stepped(node);
 }
 
-function upgrade(state: State, node: SimNode): void {
-  if (!state.older.has(node.id)) throw new Error(`n${node.id} is not older`);
+function loseProof(state: State, node: SimNode): void {
   end(state, node);
+  state.withoutProof.add(node.id);
   start(state, node);
-  state.older.delete(node.id);
-  exchangeGreetings(state, node);
-}
-
-/** Two nodes ping each other only if neither is older. */
-function exchangeGreetings(state: State, node: SimNode): void {
-  for (const peer of state.world.nodes.filter(({ id }) => id !== node.id)) {
-    const greeting = { throughLeaderFrom: 0, readsPings: !state.older.has(node.id) && !state.older.has(peer.id) };
-    postNow(peer, { to: "consensus", mail: { kind: "greeted", node: node.id, ...greeting } });
-    postNow(node, { to: "consensus", mail: { kind: "greeted", node: peer.id, ...greeting } });
-  }
-  settle(state);
+  state.withoutProof.delete(node.id);
 }
 
 function sync(state: State, node: SimNode): void {

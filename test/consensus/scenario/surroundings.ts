@@ -23,8 +23,8 @@ export type State = {
   readonly ready: (() => void)[];
   /** The next tick of each node. */
   readonly clocks: Map<NodeId, () => void>;
-  /** The nodes that stand for version 0.12. */
-  readonly older: Set<NodeId>;
+  /** The nodes that are starting without the proof of their term. */
+  readonly withoutProof: Set<NodeId>;
   readonly heldDisks: Set<NodeId>;
   /** What waits for the sync of a held disk. */
   readonly disks: Map<NodeId, () => void>;
@@ -49,7 +49,7 @@ export function surroundingsOf(state: State, id: NodeId): Surroundings {
       batchCommandsMax: 4,
     },
     chunkCommandsMax: 5,
-    remember: (durable) => (state.older.has(id) ? { ...durable, termProof: undefined } : durable),
+    remember: (durable) => (state.withoutProof.has(id) ? { ...durable, termProof: undefined } : durable),
     transmit: (from, to, frame) => {
       const body = bodyOf(state, frame);
       narrator.sent(from, to, frame, body);

@@ -12,6 +12,7 @@ import test from "ava";
 import type { Browser, Page } from "playwright-core";
 import { openClientOf } from "../../../client/open-client.ts";
 import { readStatus } from "../../../cluster/status/read-status.ts";
+import { actorNames } from "../../../cluster/threads/layout.ts";
 import { findCluster } from "../../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../../config/gateway-config.ts";
 import type { ClusterAnswer } from "../../../gateway/console/cluster-view.ts";
@@ -97,6 +98,19 @@ run("sends a typed command, and a flood, which draws the curve", async (t) => {
   await page.getByLabel("Command", { exact: true }).fill("transfer(Acct1->Acct2, 1%1)");
   await page.keyboard.press("Enter");
   t.regex(await page.getByText("Success at index").innerText(), /nodes \d and \d agree/);
+});
+
+run("shows the queues of a node that is too old to report its load", async (t) => {
+  await page.route("**/v1/cluster", async (route) => {
+    const answer = await (await route.fetch()).json();
+    for (const { status } of answer.nodes) delete status?.load;
+    await route.fulfill({ json: answer });
+  });
+  const panel = page.getByRole("region", { name: "Actors" });
+  await panel.getByText(/Upgrade node\d to see its load/).waitFor();
+  t.is(await panel.getByRole("meter", { name: "busy" }).count(), 0);
+  t.is(await panel.getByRole("meter", { name: "consensus waiting room queue" }).count(), 1);
+  await page.unrouteAll({ behavior: "wait" });
 });
 
 run("the commit index reaches that of a result, although the nodes' statuses are late", async (t) => {
@@ -191,6 +205,23 @@ run("a page of another origin learns why it is refused", async (t) => {
     .catch(({ code, effect, message }) => [code, effect, message].join())`;
   t.regex(await other.evaluate<string>(program), /^foreign,never,.*add it to origins/);
   await other.close();
+});
+
+run("shows the actors of a chosen node, and their load during a flood", async (t) => {
+  const panel = page.getByRole("region", { name: "Actors" });
+  const choice = panel.getByRole("combobox");
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
+  const follower = await page.locator(".node-follower h3").first().innerText();
+  await choice.selectOption({ label: follower });
+  t.deepEqual(await panel.locator(".stages h3").allInnerTexts(), actorNames);
+  await panel.getByText(/^verify-\d+$/).waitFor();
+  const applier = panel.getByRole("meter", { name: "applier busy" });
+  await applier.and(page.locator('[value="0"], [value^="0.00"]')).waitFor();
+  await page.getByRole("button", { name: "Flood 1,000,000" }).click();
+  await applier.and(page.locator(':not([value="0"], [value^="0.00"])')).waitFor();
+  await panel.getByText(/^Busiest thread: \S+ [1-9]\d+%\. Fullest mailbox: /).waitFor();
+  await page.getByRole("button", { name: "Stop the flood" }).click();
+  t.is(await choice.locator(":checked").innerText(), follower);
 });
 
 run("the long flood outlasts the kill of its leader, and ends with its button", async (t) => {

@@ -8,7 +8,7 @@ import { standardSource } from "../../../client/find-source.ts";
 import { checkReceipt, openLedger, postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { type RunningBooks, startBooks } from "../../books/running-books.ts";
-import { junoEntry } from "../../e2e/cluster-processes.ts";
+import { eventually, junoEntry } from "../../e2e/cluster-processes.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
@@ -160,6 +160,62 @@ run("a memo and a part of a reference are found, and a book has a journal and ba
   t.true(await fits());
   t.regex(await download("Download CSV"), /signers\nPAY-1,2016-03-01,Assets:Bank,1234.50,USD,.*Z,client0\n/);
   t.regex(await download("For hledger"), /\n2016-03-01 \(PAY-1\) .*\n +Assets:Bank +1234.50 USD\n/);
+});
+
+run("on a phone, the balances of a period have whole names and all their amounts", async (t) => {
+  await page.goto(`${url()}/#/books/trade?from=2016-02-01&at=2016-03-31`);
+  const row = page.getByRole("row", { name: "Assets:Bank 0.00 1,335.50 0.00 1,335.50" });
+  const [name, closing] = await Promise.all([
+    row.getByRole("link").boundingBox(),
+    row.getByRole("cell").last().boundingBox(),
+  ]);
+  t.true(Number(name?.height) < 25, "one line");
+  t.true(Number(closing?.x) + Number(closing?.width) <= 360);
+  t.true(await page.locator(".rows").evaluate((rows) => rows.scrollWidth <= rows.clientWidth));
+});
+
+run("Earlier and Later lead through the log without a repeat or an empty page, also with a filter", async (t) => {
+  const shown = async (): Promise<number[]> => (await page.locator(".entry-index").allInnerTexts()).map(Number);
+  const links = (): Promise<string[]> => page.locator(".pager a").allInnerTexts();
+  const turn = async (name: string, old: readonly number[]): Promise<number[]> => {
+    await follow(name);
+    return eventually("the next page", async () => {
+      const now = await shown();
+      return now.length > 0 && now[0] !== old[0] ? now : undefined;
+    });
+  };
+  for (const [query, filter] of [
+    ["", { reports: false }],
+    ["?module=std/books", { module: "std/books" }],
+    ["?by=client0&reports=1", { client: 0 }],
+  ] as const) {
+    const all = (await openLedger(url()).entries(1, 1000, filter)).map(({ index }) => index).reverse();
+    await page.goto(`${url()}/#/receipts`);
+    await page.getByLabel("Check a receipt").waitFor();
+    await page.goto(`${url()}/#/log${query}`);
+    await page.locator(".entry").first().waitFor();
+    const pages = [await shown()];
+    for (let i = 0; i < 3; i++) pages.push(await turn("Earlier", pages[i] ?? []));
+    t.deepEqual(pages.flat(), all);
+    t.deepEqual(await links(), ["Oldest", "Later", "Newest"], "the oldest page");
+    for (const i of [2, 1, 0]) t.deepEqual(await turn("Later", pages[i + 1] ?? []), pages[i]);
+    t.deepEqual(await links(), ["Oldest", "Earlier", "Newest"], "the newest page");
+  }
+  t.is((await fetch(`${url()}/v1/entries?before=5`)).status, 400);
+});
+
+run("the keyboard keeps its place after a search, a download and a change of the month", async (t) => {
+  const focused = page.locator(":focus");
+  await search("Assets:Bank");
+  await page.locator(".totals").waitFor();
+  await page.getByLabel("Search").and(focused).waitFor();
+  await page.goto(`${url()}/#/books/trade/Assets:Bank?month=2016-03`);
+  await page.getByRole("link", { name: "Month before" }).press("Enter");
+  await page.getByText("Closing balance, 2016-02-29").waitFor();
+  await page.getByRole("link", { name: "Month before" }).and(focused).waitFor();
+  const button = page.getByRole("button", { name: "Download CSV" });
+  await Promise.all([page.waitForEvent("download"), button.press("Enter")]);
+  await t.notThrowsAsync(button.and(page.locator(":enabled:focus")).waitFor());
 });
 
 run("a table is filtered by a member's name and a day, and wrong addresses get a reason", async (t) => {

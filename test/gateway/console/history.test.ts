@@ -52,14 +52,14 @@ function answersOf(names: readonly string[], current: NodeStatus): Answer[] {
   return names.map((name) => troubles[name]?.(current.commitIndex) ?? current);
 }
 
-test("the area under the chart is what was committed, through restarts, catch-ups, missing statuses and long rounds", (t) => {
+test("the area under the chart is what was committed, through restarts, catch-ups, missing statuses and long rounds", async (t) => {
   const poll = fc.record({
     ms: fc.integer({ min: 1000, max: 2900 }),
     count: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, fc.nat(5000)),
     changes: fc.constantFrom<Partial<NodeStatus>>({}, { leader: null }, { lastIndex: 0 }, slowToApply),
     nodes: states("well", "well"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(states(), fc.array(poll, { maxLength: 40, size: "max" }), (first, polls) => {
       let index = oldEntries;
       let time = 1;
@@ -75,9 +75,9 @@ test("the area under the chart is what was committed, through restarts, catch-up
   );
 });
 
-test("a steady flood shows its rate at every poll, however long its rounds are, and an outage shows 0", (t) => {
+test("a steady flood shows its rate at every poll, however long its rounds are, and an outage shows 0", async (t) => {
   const others = fc.array(states("well"), { minLength: 60, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 15 }), others, (roundSeconds, polls) => {
       const outageFrom = 3 * roundSeconds;
       let history = emptyHistory;

@@ -12,6 +12,7 @@ import { NodeCards } from "../../../gateway/console/node-cards.ts";
 import { healthOf, Overview } from "../../../gateway/console/overview.ts";
 import { parseInput } from "../../../gateway/console/read-input.ts";
 import { briefly } from "../../../gateway/console/values.ts";
+import { invalidAccounts } from "../../../state-machine/demo/texts.ts";
 import { sampleStatus } from "../../cluster/sample-status.ts";
 import fc from "../../properties.ts";
 
@@ -19,6 +20,7 @@ test("amounts are exact", (t) => {
   const shown = ["0%1", "-1234567%1", "3%2", "1796325%2", "-1%1000", "1%3", "text"].map(amount);
   t.deepEqual(shown, ["0", "-1,234,567", "1.5", "898,162.5", "-0.001", "1/3", "text"]);
   t.is(refusalOf('Execution issue InL (InR (PrimFailure "too little"))'), "too little");
+  t.is(refusalOf(invalidAccounts("José", "b")), "the account José or b does not exist");
 });
 
 test("a text cannot pass for a member or for further arguments", (t) => {
@@ -28,12 +30,12 @@ test("a text cannot pass for a member or for further arguments", (t) => {
   t.is(briefly(args, members), '(bank, Tea, "bank", "x, 500)", "", 5)');
 });
 
-test("any name survives an address, and any address can be read", (t) => {
+test("any name survives an address, and any address can be read", async (t) => {
   const name = fc.oneof(
     fc.string({ unit: "binary", minLength: 1 }),
     fc.string({ unit: fc.constantFrom(..."/?#%&=+ :.3A"), minLength: 1 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(name), name, (path, q) => {
       t.deepEqual(readAddress(new URL(hrefOf(path, { q }), "http://localhost").hash), { path, query: { q } });
       t.notThrows(() => readAddress(q));

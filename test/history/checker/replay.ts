@@ -4,7 +4,7 @@ import type { LogEntry } from "./audited-log.ts";
 
 export type Account = { readonly balance: number; readonly serial: number; readonly version: number };
 
-/** A payment's result, in the JSON form of docs/clients/values.md. */
+/** A payment's result, in the JSON form of docs/clients/javascript.md. */
 export type Result = {
   readonly ok: boolean;
   readonly value?: string;

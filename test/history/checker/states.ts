@@ -1,12 +1,10 @@
 /** Checks what users were told about the state: balances, tables, exports and the mirror. */
 import { rateOf } from "../bank.ts";
-import type { Of, SqlRow, TableRow } from "../observations.ts";
+import type { Of, SqlRow } from "../observations.ts";
 import type { Checking } from "./check.ts";
 import { beyondLog, differs, type Flaw, rowsDiffer } from "./compare.ts";
 import { accountAt, jsonOf, type Truth, tableAt } from "./replay.ts";
 import { timeDiffers } from "./times.ts";
-
-const lagWarning = /^the gateway .+, so this answer may be out of date$/;
 
 export function checkBalance({ truth }: Checking, { account, index, atLeast, value }: Of<"balance">): Flaw {
   if (index < atLeast) return `the balance is of index ${index}, but has to include ${atLeast}`;
@@ -16,13 +14,7 @@ export function checkBalance({ truth }: Checking, { account, index, atLeast, val
 
 export function checkRows({ truth }: Checking, { index, rows }: Of<"rows">): Flaw {
   const right = tableAt(truth, index).map(([n, row]) => ({ key: [`${n}`], value: jsonOf(row) }));
-  return beyondLog(truth, index) ?? rowsDiffer(`the table at ${index}`, rows.map(withoutLagWarning), right);
-}
-
-/** Faults make a gateway warn that it may lag. The row must be right all the same, and any other warning is a flaw. */
-function withoutLagWarning(told: TableRow): TableRow {
-  const { warnings, ...row } = told;
-  return warnings?.length === 1 && lagWarning.test(warnings[0] ?? "") ? row : told;
+  return beyondLog(truth, index) ?? rowsDiffer(`the table at ${index}`, rows, right);
 }
 
 export function checkExport({ truth }: Checking, { at, code, csv }: Of<"export">): Flaw {

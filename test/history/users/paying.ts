@@ -31,7 +31,7 @@ export function payingActivities(user: User): Record<string, Activity> {
       client: clients[name],
       ledger: sdk.openLedger(url, options),
     }));
-  const [plain, signed] = [waysOf("gateway", {}), waysOf("signer", { signer, genesis })];
+  const [plain, signed] = [waysOf("gateway", {}), waysOf("signer", { signer, genesis, interface: user.bank })];
   const repeats = keysOfEarlierLives(user, [...plain, ...signed]);
   const payBy = (way: Way, payments: readonly Payment[]): Promise<boolean> =>
     payWithKey(user, { way, key: user.newName(), orders: ordersOf(user, payments), tries: 0 }, repeats);

@@ -41,12 +41,16 @@ export function readingActivities(user: User): Record<string, Activity> {
       restMs: 500,
       round: async () => {
         const index = Math.max(1, user.known - random.pick([0, 10, 300, 2_000]));
-        const checked = checkReceipt(user.genesis, await balanced.receipt(index), user.bank);
+        const receipt = await balanced.receipt(index);
+        const checked =
+          "proof" in receipt
+            ? checkProof(user.genesis, receipt.proof, user.bank)
+            : checkReceipt(user.genesis, receipt, user.bank);
         if (!checked.ok)
           record({ kind: "defect", via: "balancer", text: `the receipt of ${index} is refused: ${checked.reason}` });
         else
           record({
-            kind: checked.value.isResultProved ? "pastReceipt" : "proof",
+            kind: "proof" in receipt ? "proof" : "pastReceipt",
             via: "balancer",
             index,
             outcome: checked.value,

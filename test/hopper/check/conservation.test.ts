@@ -152,10 +152,10 @@ test("the program itself runs and keeps every coin", (t) => {
   t.is(conserves(program, plan), plan.length);
 });
 
-test("changed programs without errors keep every coin", (t) => {
+test("changed programs without errors keep every coin", async (t) => {
   let ran = 0;
   let did = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), calls, (changes, plan) => {
       const source = changes.reduce(changed, lines).join("\n");
       if (!check(source).ok) return;

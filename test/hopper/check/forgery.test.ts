@@ -183,10 +183,10 @@ test("the original program takes coins of signers, with each kind of evidence", 
   t.deepEqual(seen, { done: 7, taken: 7, stopped: 1 });
 });
 
-test("changed programs without errors take coins of signers only", (t) => {
+test("changed programs without errors take coins of signers only", async (t) => {
   const seen = { done: 0, taken: 0, stopped: 0 };
   let ran = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), calls, (changes, plan) => {
       const source = changes.reduce(changed, lines).join("\n");
       if (!check(source).ok) return;

@@ -136,9 +136,9 @@ const change = fc.record({
   token: fc.constantFrom(...tokens),
 });
 
-test("the checker never throws for changed programs, nor does lowering the valid ones", (t) => {
+test("the checker never throws for changed programs, nor does lowering the valid ones", async (t) => {
   let passed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...texts), fc.array(change, { minLength: 1, maxLength: 4 }), (text, changes) => {
       const next = [...text];
       for (const { kind, at, token } of changes) {

@@ -146,30 +146,23 @@ test("a sum with a branch that is an Int is no Nat, and a Nat variable is no fra
     t.false(check(`module a\nfn f (c : Bool, n : Nat, i : Int) -> Nat = ${code}`).ok, code);
 });
 
-test("check refuses a misleading module for rules 6; otherwise it warns, as the other tools and the editor do", async (t) => {
+test("check refuses a misleading module; for rules 5 it warns, as the other tools and the editor do", async (t) => {
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const file = join(folder.path, "a.hop");
   const text = `module a\ntable t : Nat => Nat\ncommand go () = get t[0] or 0 + 1\ntest "it" {\n  call go() expect ok 1\n}\n`;
   writeFileSync(file, text);
-  const refused = await runJunoHere(["hopper", "check", file, "--rules", "6"]);
+  const refused = await runJunoHere(["hopper", "check", file]);
   t.is(refused.code, 1);
-  t.regex(
-    refused.stderr,
-    /a\.hop:3:29: error: this `\+` is part of the default.*hint: write `\(x or a\) \+ b`.*--rules 5/s,
-  );
+  t.regex(refused.stderr, /a\.hop:3:29: error: this `\+` is part of the default.*hint: write `\(x or a\) \+ b`/s);
   for (const words of [
     ["check", file, "--rules", "5"],
-    ["check", file],
     ["test", file],
     ["run", file, "go"],
   ]) {
     const { code, stderr } = await runJunoHere(["hopper", ...words]);
     t.is(code, 0, stderr);
-    t.regex(
-      stderr,
-      /a\.hop:3:29: warning: this `\+` is part of the default.*new clusters refuse this module, since rules 6 refuse this/s,
-    );
+    t.regex(stderr, /a\.hop:3:29: warning: this `\+` is part of the default/);
   }
   t.like(analyse({ file, text }, sourceFinder()), { diagnostics: [], warnings: [{ code: "long-default" }] });
   writeFileSync(file, "module a\ncommand go () = 1 + 0.5\n");

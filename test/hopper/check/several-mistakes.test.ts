@@ -48,9 +48,9 @@ command h () =
   ]);
 });
 
-test("a syntax error in one declaration does not affect the others", (t) => {
+test("a syntax error in one declaration does not affect the others", async (t) => {
   const lines = escrowSource.split("\n");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.constantFrom(")", "]", "= =", "let", "[", "("), (at, wrong) => {
       const inBody = lines.flatMap((line, i) => (/^ {2}\S/.test(line) && !line.includes("|") ? [i] : []));
       const broken = inBody[at % inBody.length] ?? 0;

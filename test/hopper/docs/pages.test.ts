@@ -106,7 +106,7 @@ test("the tutorial's commands print what it shows", async (t) => {
   t.deepEqual([...kinds].toSorted(), ["console", "hopper", "hopper refused", "message"]);
 });
 
-// docs/hopper/reference.md, state-tests.md and finance.md: their modules are right, and their tables are those of the code.
+// docs/hopper/reference.md, tools.md and std.md: their modules are right, and their tables are those of the code.
 
 const pageOf = (name: string): string => readFileSync(new URL(`../../../docs/hopper/${name}`, import.meta.url), "utf8");
 const reference = pageOf("reference.md");
@@ -154,7 +154,7 @@ test("its kinds are those of the checker", (t) => {
   t.deepEqual(tableBelow("| kind | copied and dropped | stored and sent |"), known);
 });
 
-for (const name of ["reference.md", "state-tests.md", "finance.md"]) {
+for (const name of ["reference.md", "tools.md", "std.md"]) {
   const blocks = Array.from(pageOf(name).matchAll(/^```hopper\n([\s\S]*?)^```/gm), ([, text = ""]) => text);
   test(`${name} has modules`, (t) => t.true(blocks.length > 0));
   for (const [i, text] of blocks.entries()) {

@@ -13,8 +13,9 @@ import { errorsIn, failures, load, tested } from "./try-module.ts";
 const head = "module a\nuse std/money (Unit, Account, Coin, main, pay)\n";
 const checks = (claims: readonly string[]): string =>
   claims.map((claim, i) => `test "${i}" {\n check ${claim}\n}\n`).join("");
-const page = readFileSync(new URL("../../../docs/hopper/finance.md", import.meta.url), "utf8");
-const shown = Array.from(page.matchAll(/^\| `(.*?)` \| `(.*?)` \|/gm), ([, left, right]) => `${left} == ${right}`);
+const page = readFileSync(new URL("../../../docs/hopper/std.md", import.meta.url), "utf8");
+const finance = page.slice(page.indexOf("## Finance"));
+const shown = Array.from(finance.matchAll(/^\| `(.*?)` \| `(.*?)` \|/gm), ([, left, right]) => `${left} == ${right}`);
 
 test("the page's expressions have the values shown, and rules 2 know none of them", (t) => {
   t.true(shown.length > 20);

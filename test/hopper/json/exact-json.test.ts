@@ -9,7 +9,7 @@ import fc from "../../properties.ts";
 
 const seeded = { numRuns: 300 };
 
-test("a loss is found at its place, in any document, and nothing else is taken for one", (t) => {
+test("a loss is found at its place, in any document, and nothing else is taken for one", async (t) => {
   const losses = fc.constantFrom<[string, string[]]>(
     ['{"a":1,"b":{"a":3},"\\u0061":2}', ["a"]],
     ['{"__proto__":[],"__proto__":{}}', ["__proto__"]],
@@ -18,7 +18,7 @@ test("a loss is found at its place, in any document, and nothing else is taken f
     ),
   );
   const steps = fc.array(fc.tuple(fc.option(fc.string()), fc.json({ maxDepth: 2 })), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, losses, (around, [loss, inner]) => {
       const wrap = (text: string) =>
         around.reduceRight(
@@ -36,9 +36,9 @@ test("a loss is found at its place, in any document, and nothing else is taken f
   t.throws(() => parseExactJson('{"a":[0,{"n":1,"n":2}]}'), { message: /^a\[1\]\.n is given twice/ });
 });
 
-test("no usual way to write a date in digits is read as milliseconds, but every Date and every present time is", (t) => {
+test("no usual way to write a date in digits is read as milliseconds, but every Date and every present time is", async (t) => {
   const dates = fc.date({ min: new Date("2020-01-01"), max: new Date("2036-01-01"), noInvalidDate: true });
-  fc.assert(
+  await fc.assert(
     fc.property(dates, (date) => {
       const [ms, digits] = [date.getTime(), date.toISOString().replace(/\D/g, "")];
       const [year, month, day] = [digits.slice(0, 4), digits.slice(4, 6), digits.slice(6, 8)];

@@ -38,9 +38,9 @@ const module = accepted(checkSource({ file: "due.hop", text }));
 const encode = (command: string, args?: Record<string, unknown>) =>
   encodeCall({ module: "due", command, ...(args && { args }) }, () => module, undefined, members);
 
-test("a time shows as the moment that it is, and a day is its start", (t) => {
+test("a time shows as the moment that it is, and a day is its start", async (t) => {
   const dates = fc.date({ min: new Date("0000-01-01"), max: new Date("9999-12-31"), noInvalidDate: true });
-  fc.assert(
+  await fc.assert(
     fc.property(dates, fc.constantFrom(1, 1000, 60_000), (date, step) => {
       const [ms, day] = [Math.floor(date.getTime() / step) * step, date.toISOString().slice(0, 10)];
       t.is(Date.parse(showTime(String(ms))), ms);
@@ -52,7 +52,7 @@ test("a time shows as the moment that it is, and a day is its start", (t) => {
   t.is(readTime("2027-02-29"), undefined);
 });
 
-test("names and days give the bytes of keys and times, in both notations, and texts stay texts", (t) => {
+test("names and days give the bytes of keys and times, in both notations, and texts stay texts", async (t) => {
   const memo = '"@nobody 2016-03-01';
   const right = accepted(encode("note", { by: north, at: "1456790400000", memo }));
   t.deepEqual(accepted(encode("note", { by: "@north", at: "2016-03-01", memo })), right);
@@ -60,7 +60,7 @@ test("names and days give the bytes of keys and times, in both notations, and te
   t.deepEqual(encode("count(2016-12-10)"), encode("count(1994)"));
   t.regex(reasonOf(encode("note", { by: "@south", at: "0", memo })), /^args.by: "south" is not a member/);
   t.regex(reasonOf(encode('note(@south, 2016-03-01, "")')), /^"south" is not a member/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('"', "\\", "@north", "--", `key("${hash(2)}")`)), (parts) => {
       const quoted = JSON.stringify(parts.join(""));
       t.is(accepted(resolveNames(members, `${quoted} @north-gateway`)), `${quoted} key("${hash(2)}")`);
@@ -68,12 +68,13 @@ test("names and days give the bytes of keys and times, in both notations, and te
     }),
   );
   t.is(warningsOfNames(members, 'f(key("north-client"), key("alice"))').length, 1);
+  t.deepEqual(warningsOfNames(members, '(key("consortium"), "key(\\"alice\\")") -- key("bob")'), []);
 });
 
 test("only the principal that a name stands for is shown by that name", (t) => {
   t.deepEqual(accepted(principalNamed(members, "north")), north);
-  t.deepEqual(nameOfPrincipal(members, north), { name: "north", isFormer: false });
-  t.deepEqual(nameOfPrincipal(members, { ...north, 1: [key(2), key(4)] }), { name: "north", isFormer: true });
+  t.deepEqual(nameOfPrincipal(members, north), { name: "north" });
+  t.deepEqual(nameOfPrincipal(members, { ...north, 1: [key(2), key(4)] }), { name: "north", other: "former key" });
   for (const keys of [
     [3, 2],
     [2, 2],

@@ -79,7 +79,7 @@ test("generated values go from their text through JSON to their canonical bytes,
   }
 });
 
-test("any text arrives unchanged in the call, the result, the event and the row", (t) => {
+test("any text arrives unchanged in the call, the result, the event and the row", async (t) => {
   const pieces = fc.constantFrom(
     '"',
     "\\",
@@ -95,7 +95,7 @@ test("any text arrives unchanged in the call, the result, the event and the row"
     "\ufeff",
   );
   const texts = fc.array(fc.oneof(pieces, fc.string({ unit: anyCharacter }))).map((parts) => parts.join(""));
-  for (const memo of new Set(fc.sample(texts, { numRuns: 300 }))) {
+  for (const memo of new Set(await fc.sample(texts, { numRuns: 300 }))) {
     const call = encoded("note", { memo, again: memo });
     t.deepEqual(showTypedCall(call, shown).args, { memo, again: memo });
     const { gas: _, ...rest } = typed(call);

@@ -29,11 +29,11 @@ test("bytes and strings convert alike at every length and offset", (t) => {
   }
 });
 
-test("marks find the same page as a search among strings", (t) => {
+test("marks find the same page as a search among strings", async (t) => {
   // Two long units reach the end of a mark.
   const ending = fc.string({ unit: fc.constantFrom("\x00", "\x01", "\xff", "k".repeat(23)), maxLength: 9 });
   const key = fc.tuple(fc.constantFrom("", "a", "ab", "a".repeat(300)), ending).map((parts) => parts.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(key, fc.uniqueArray(ending, { maxLength: 30 }), fc.array(key), (start, endings, others) => {
       const froms = [...new Set(["", ...endings.map((one) => start + one)])].sort();
       const pages = froms.map((from) => newPage(from));
@@ -53,11 +53,11 @@ const shapes = [
   { name: "Account", constructors: [{ name: "Account", fields, labels: [null, null] }], amount: null },
 ] as unknown as NamedShape[];
 
-test("a record decodes and prints the same, whatever came before it", (t) => {
+test("a record decodes and prints the same, whatever came before it", async (t) => {
   // These keys share one place in the cache.
   const key = fc.nat(32).map((at) => `kk${"k".repeat(at)}x`.padEnd(32, "k").slice(0, 32));
   const step = fc.tuple(key, fc.constantFrom("", "a", "ab", "é"), fc.nat(120));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
       for (const [bytes, name, most] of steps.flatMap((one) => [one, one])) {
         const value: Value = [0, [0, { bytes }], name];

@@ -160,7 +160,7 @@ for (const [what, hex, shape] of otherForms) {
 const runs = Number(process.env.HOPPER_CBOR_RUNS ?? cases(600));
 const shaped = anyShape.chain((shape) => valueOfShape(shape).map((value) => ({ shape, value })));
 
-test("decoding the bytes of a value gives the same value", (t) => {
+test("decoding the bytes of a value gives the same value", async (t) => {
   const check = ({ shape, value }: { shape: Shape; value: Value }): void => {
     const bytes = encode(value, shape, namedShapes);
     const read = decode(bytes, shape, namedShapes);
@@ -168,7 +168,7 @@ test("decoding the bytes of a value gives the same value", (t) => {
     if (!equal(read.value, value)) throw new Error(`another value came of ${toHex(bytes)}`);
     if (encode(read.value, shape, namedShapes) !== bytes) throw new Error(`other bytes than ${toHex(bytes)}`);
   };
-  t.notThrows(() => fc.assert(fc.property(shaped, check), { numRuns: runs, seed: searchSeed }));
+  await t.notThrowsAsync(fc.assert(fc.property(shaped, check), { numRuns: runs, seed: searchSeed }));
 });
 
 const edit = fc.record({
@@ -186,7 +186,7 @@ function edited(bytes: string, { kind, at, byte }: typeof edit extends fc.Arbitr
   return before + String.fromCharCode(byte) + (kind === "set" ? after.slice(1) : after);
 }
 
-test("encoding a decoded value gives the same bytes, also for changed input", (t) => {
+test("encoding a decoded value gives the same bytes, also for changed input", async (t) => {
   let accepted = 0;
   const check = (bytes: string, shape: Shape): void => {
     const read = decode(bytes, shape, namedShapes);
@@ -200,8 +200,8 @@ test("encoding a decoded value gives the same bytes, also for changed input", (t
   const raw = fc.property(anyShape, fc.uint8Array({ maxLength: 12 }), (shape, bytes) =>
     check(textOfBytes(bytes), shape),
   );
-  fc.assert(changed, { numRuns: 2 * runs, seed: searchSeed });
-  fc.assert(raw, { numRuns: runs, seed: searchSeed });
+  await fc.assert(changed, { numRuns: 2 * runs, seed: searchSeed });
+  await fc.assert(raw, { numRuns: runs, seed: searchSeed });
   t.log(`${accepted} of ${3 * runs} were accepted`);
   t.true(accepted > runs / 20, `${accepted}`);
 });
@@ -226,17 +226,17 @@ test("every input of up to two bytes decodes to at most one value of each shape"
   t.true(accepted > 1000);
 });
 
-test("a map is sorted by the bytes of its keys", (t) => {
+test("a map is sorted by the bytes of its keys", async (t) => {
   const maps = anyShape.chain((key) => valueOfShape(map(key, tuple()), 3).map((value) => ({ key, value })));
   const check = ({ key, value }: { key: Shape; value: Value }): boolean => {
     const { entries } = value as { readonly entries: readonly { readonly key: Value }[] };
     const written = entries.map((one) => encode(one.key, key, namedShapes));
     return written.every((one, i) => i === 0 || (written[i - 1] ?? "") < one);
   };
-  t.notThrows(() => fc.assert(fc.property(maps, check), { numRuns: runs / 2, seed: searchSeed }));
+  await t.notThrowsAsync(fc.assert(fc.property(maps, check), { numRuns: runs / 2, seed: searchSeed }));
 });
 
-test("texts of any length have the platform's UTF-8 bytes", (t) => {
+test("texts of any length have the platform's UTF-8 bytes", async (t) => {
   const letters = fc.constantFrom(
     "a",
     "\0",
@@ -259,5 +259,5 @@ test("texts of any length have the platform's UTF-8 bytes", (t) => {
     const decoded = decode(encoded, { of: "Text" }, []);
     return decoded.ok && decoded.value === text;
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 500 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 500 }));
 });

@@ -179,7 +179,7 @@ test("no operator gives minus zero, a fraction, or a number in another form than
   }
 });
 
-test("whole numbers are exact on both sides of 2^53", (t) => {
+test("whole numbers are exact on both sides of 2^53", async (t) => {
   const wanted: readonly (readonly [(a: Int, b: Int) => Int, (a: bigint, b: bigint) => bigint])[] = [
     [integer.add, (a, b) => a + b],
     [integer.subtract, (a, b) => a - b],
@@ -199,7 +199,7 @@ test("whole numbers are exact on both sides of 2^53", (t) => {
     if (integer.compareInt(a, b) !== (BigInt(a) < BigInt(b) ? -1 : BigInt(a) > BigInt(b) ? 1 : 0))
       throw new Error("order");
   });
-  t.notThrows(() => fc.assert(exact, seededRuns(600)));
+  await t.notThrowsAsync(fc.assert(exact, seededRuns(600)));
 });
 
 test("a quotient of doubles does not round up to the next whole number", (t) => {
@@ -365,7 +365,7 @@ test("lone surrogates are in no text: not from bytes, not from sources, not from
   t.is(said("command go (a, b : Text) = textSize(a ++ b)", ["\u{1F600}", "\u{1F600}a"]), 3);
 });
 
-test("texts are in the order of their code points, which is that of their bytes, and not JavaScript's", (t) => {
+test("texts are in the order of their code points, which is that of their bytes, and not JavaScript's", async (t) => {
   t.true("\u{1F600}" < "\uFFFD" && compareText("\u{1F600}", "\uFFFD") > 0);
   t.is(said("command go (a, b : Text) = a < b", ["\uFFFD", "\u{1F600}"]), true);
   const texts = fc.string({ unit: anyCharacter, maxLength: 6 });
@@ -382,7 +382,7 @@ test("texts are in the order of their code points, which is that of their bytes,
     const [a, b] = [begin + one, begin + other];
     return Math.sign(compareText(a, b)) === Buffer.compare(Buffer.from(a), Buffer.from(b));
   });
-  t.notThrows(() => fc.assert(ordered, seededRuns(1500)));
+  await t.notThrowsAsync(fc.assert(ordered, seededRuns(1500)));
   const sorted = ["ä", "z", "Z", "ß", "i", "I", "ı", "é", "e\u0301"];
   t.is(said(`command go () = "ä" == "a\u0308"`), false, "nothing is normalised");
   t.deepEqual(

@@ -87,13 +87,13 @@ function play(seed: number, look: (moment: Moment) => void, count = length): Mac
   return machine;
 }
 
-function holds(law: (seed: number) => void): void {
-  fc.assert(fc.property(histories, law), { numRuns, seed: searchSeed });
+function holds(law: (seed: number) => void): Promise<void> {
+  return fc.assert(fc.property(histories, law), { numRuns, seed: searchSeed });
 }
 
-test("a diff leads from the state before to the state after, and back", (t) => {
+test("a diff leads from the state before to the state after, and back", async (t) => {
   let changed = 0;
-  holds((seed) => {
+  await holds((seed) => {
     play(seed, ({ machine, outcome, before }) => {
       const diff = differencesOf(outcome.changes);
       const after = rowsIn(machine);
@@ -105,8 +105,8 @@ test("a diff leads from the state before to the state after, and back", (t) => {
   t.true(changed > numRuns * 10, `${changed} rows`);
 });
 
-test("a diff has each changed row once, in order, and no others", (t) => {
-  holds((seed) => {
+test("a diff has each changed row once, in order, and no others", async (t) => {
+  await holds((seed) => {
     play(seed, ({ outcome }) => {
       const diff = differencesOf(outcome.changes);
       const places = outcome.changes.map(({ table, bytes }) => [table.id, bytes] as const);
@@ -120,8 +120,8 @@ test("a diff has each changed row once, in order, and no others", (t) => {
   t.pass();
 });
 
-test("the diffs of a batch combine to one with the same effect", (t) => {
-  holds((seed) => {
+test("the diffs of a batch combine to one with the same effect", async (t) => {
+  await holds((seed) => {
     let first: Rows | undefined;
     let all: readonly Difference[] = [];
     const machine = play(seed, ({ outcome, before }) => {
@@ -133,8 +133,8 @@ test("the diffs of a batch combine to one with the same effect", (t) => {
   t.pass();
 });
 
-test("a replay from the start reaches the same state, with either evaluator", (t) => {
-  holds((seed) => {
+test("a replay from the start reaches the same state, with either evaluator", async (t) => {
+  await holds((seed) => {
     const commands: RandomCommand[] = [];
     const texts: string[] = [];
     const machine = play(seed, ({ machine: at, command, outcome }) => {
@@ -153,9 +153,9 @@ test("a replay from the start reaches the same state, with either evaluator", (t
   t.pass();
 });
 
-test("a failed command changes no byte, emits nothing, and reports its gas", (t) => {
+test("a failed command changes no byte, emits nothing, and reports its gas", async (t) => {
   let failed = 0;
-  holds((seed) => {
+  await holds((seed) => {
     let bytes = "";
     play(seed, ({ machine, outcome }) => {
       const after = textOfBytes(exportState(machine));
@@ -185,10 +185,10 @@ function amountOf(machine: Machine, unit: Value | undefined): bigint {
   return sum;
 }
 
-test("the coins of each unit are those issued minus those retired, wherever they are stored", (t) => {
+test("the coins of each unit are those issued minus those retired, wherever they are stored", async (t) => {
   let issued = 0;
   let elsewhere = 0;
-  holds((seed) => {
+  await holds((seed) => {
     const wanted = new Map<string, { readonly unit: Value; amount: bigint }>();
     play(
       seed,
@@ -224,8 +224,8 @@ function isPurse({ table }: Change): boolean {
   return table.shape.name === "purse";
 }
 
-test("a restored state has the same bytes, and continues the same way", (t) => {
-  holds((seed) => {
+test("a restored state has the same bytes, and continues the same way", async (t) => {
+  await holds((seed) => {
     const machine = play(seed, () => {});
     const bytes = exportState(machine);
     for (const evaluator of ["compiled", "reference"] as const) {
@@ -246,7 +246,7 @@ test("a restored state has the same bytes, and continues the same way", (t) => {
   t.pass();
 });
 
-test("a changed or truncated state is refused without throwing", (t) => {
+test("a changed or truncated state is refused without throwing", async (t) => {
   const bytes = exportState(play(1, () => {}));
   const places = fc.integer({ min: 0, max: bytes.length - 1 });
   const refused = fc.property(places, fc.integer({ min: 1, max: 255 }), (at, by) => {
@@ -256,7 +256,7 @@ test("a changed or truncated state is refused without throwing", (t) => {
     if (restored.ok && textOfBytes(exportState(restored.machine)) !== textOfBytes(changed)) throw new Error(`at ${at}`);
     if (restoreMachine(bytes.subarray(0, at), "compiled").ok) throw new Error(`cut at ${at}`);
   });
-  t.notThrows(() => fc.assert(refused, seededRuns(60)));
+  await t.notThrowsAsync(fc.assert(refused, seededRuns(60)));
 });
 
 function assertSame(a: Rows, b: Rows): void {

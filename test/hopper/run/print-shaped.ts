@@ -23,7 +23,7 @@ const straight: Shape = { of: "tuple", items: [{ of: "named", index: 0 }, ...bas
 
 const lines = [`straight ${functionOfText([], "return 0;") !== undefined}`];
 for (const one of [shape, straight]) {
-  for (const value of fc.sample(valueOfShape(one), { numRuns: 500 })) {
+  for (const value of await fc.sample(valueOfShape(one), { numRuns: 500 })) {
     const bytes = Buffer.from(encode(value, one, namedShapes), "latin1").toString("hex");
     lines.push(`${weigherFor(one, namedShapes)(value)} ${bytes}`);
   }

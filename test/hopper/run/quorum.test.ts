@@ -92,7 +92,7 @@ const situations = fc.record({
   policies: fc.array(fc.tuple(anyone, anyone), { maxLength: 4 }),
 });
 
-test("evidence exists exactly if enough different principals have signed, and is for all of them together", (t) => {
+test("evidence exists exactly if enough different principals have signed, and is for all of them together", async (t) => {
   const seen = { evidence: 0, none: 0, zero: 0, tooMany: 0, twice: 0, changed: 0, nested: 0 };
   const property = fc.property(situations, ({ count, of, again, signers: some, policies: wanted }) => {
     const machines = evaluators.map(start);
@@ -124,7 +124,7 @@ test("evidence exists exactly if enough different principals have signed, and is
     if (policies.size > 0) seen.changed++;
     if (wantedToSign && items.some((one) => one[0] === principal.atLeast)) seen.nested++;
   });
-  fc.assert(property, { ...seededRuns(700), includeErrorInReport: true });
+  await fc.assert(property, { ...seededRuns(700), includeErrorInReport: true });
   t.log(JSON.stringify(seen));
   for (const [what, times] of Object.entries(seen)) t.true(times >= 50, `${what}: ${times}`);
 });

@@ -7,9 +7,9 @@ import { joined, packedFrom, placeOf, rowText, takeOut } from "../../../hopper/r
 import { RowIndex } from "../../../hopper/run/tables/row-index.ts";
 import fc from "../../properties.ts";
 
-test("the index of open rows acts like a map, also where many keys have one hash", (t) => {
+test("the index of open rows acts like a map, also where many keys have one hash", async (t) => {
   const keys = fc.array(fc.nat(300), { maxLength: 1000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.constantFrom(1, 5, 64, 1000), (toggled, hashes) => {
       const index = new RowIndex((bytes) => bytes);
       const model = new Map();

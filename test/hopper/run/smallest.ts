@@ -28,7 +28,7 @@ export function smallest(
     best = { tape: next, error };
     return true;
   };
-  for (let improved = true; improved && attempts < attemptsMax; ) {
+  for (let improved = true; improved && attempts < attemptsMax;) {
     improved = false;
     for (let size = 256; size >= 1; size = Math.floor(size / 2)) {
       for (let at = Math.max(0, best.tape.length - size); at >= 0; at -= size) {

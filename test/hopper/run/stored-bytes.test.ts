@@ -85,8 +85,8 @@ function randomFunction(numbers: readonly number[]): Value {
 
 const anyTape = fc.array(fc.nat({ max: 1000 }), { maxLength: 120 });
 
-test("captured values of any kind are decoded again, and have exactly one encoding", (t) => {
-  fc.assert(
+test("captured values of any kind are decoded again, and have exactly one encoding", async (t) => {
+  await fc.assert(
     fc.property(anyTape, (numbers) => {
       const value = randomFunction(numbers);
       t.true(isCanonical(value));
@@ -101,10 +101,10 @@ test("captured values of any kind are decoded again, and have exactly one encodi
   );
 });
 
-test("changed bytes are refused or belong to another function, and nothing throws", (t) => {
+test("changed bytes are refused or belong to another function, and nothing throws", async (t) => {
   let refused = 0;
   let others = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       anyTape,
       fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { minLength: 1, maxLength: 3 }),

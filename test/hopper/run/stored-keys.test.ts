@@ -47,16 +47,16 @@ function decodedTwice(key: Shape, keys: readonly Value[], shapes: readonly Named
   });
 }
 
-test("generated keys have the same order, nesting, value, bytes and gas", (t) => {
+test("generated keys have the same order, nesting, value, bytes and gas", async (t) => {
   const maps = anyShape.chain((shape) => fc.tuple(fc.constant(shape), fc.array(valueOfShape(shape), { maxLength: 3 })));
   const holds = fc.property(maps, ([shape, keys]) => {
     const [trusted, checked] = decodedTwice(shape, keys);
     t.deepEqual(trusted, checked);
   });
-  fc.assert(holds, seededRuns(400));
+  await fc.assert(holds, seededRuns(400));
 });
 
-test("keys with functions are the same, and are not built when their row is opened", (t) => {
+test("keys with functions are the same, and are not built when their row is opened", async (t) => {
   const functions = [...modules.values()]
     .filter(({ linked }) => ["a", "b"].includes(linked.ir.path))
     .flatMap(({ linked: module }) => module.ir.functions.map(({ stored }, index) => ({ module, index, stored })))
@@ -90,7 +90,7 @@ test("keys with functions are the same, and are not built when their row is open
     const opened = decodeTrusted(readerOf(ofMap, namedShapes), trusted.bytes, limits.valueBytes, home.findModule);
     t.true(opened.ok && (opened.value as Dictionary).entries.every(({ keyLimbs }) => keyLimbs !== undefined));
   });
-  fc.assert(holds, { ...seededRuns(200), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(200), endOnFailure: true });
 });
 
 test("the digits of a key's numbers cost the same around the ends of limbs", (t) => {
@@ -118,7 +118,7 @@ test("records around the longest short head, and keys around the deepest nesting
   }
 });
 
-test("keys with long runs of equal items are the same", (t) => {
+test("keys with long runs of equal items are the same", async (t) => {
   const lists: Shape = { of: "list", item: { of: "Nat" } };
   const kinds: readonly (readonly [Shape, readonly Value[]])[] = [
     [{ of: "Nat" }, [0, 23, 24]],
@@ -131,5 +131,5 @@ test("keys with long runs of equal items are the same", (t) => {
     const [trusted, checked] = decodedTwice({ of: "list", item }, [{ items }]);
     t.is(JSON.stringify(trusted), JSON.stringify(checked));
   });
-  fc.assert(holds, seededRuns(100));
+  await fc.assert(holds, seededRuns(100));
 });

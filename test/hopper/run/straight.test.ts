@@ -43,8 +43,8 @@ function outcome(of: () => number): number | string {
   }
 }
 
-test("encoded values are decoded again, and have exactly one encoding", (t) => {
-  fc.assert(
+test("encoded values are decoded again, and have exactly one encoding", async (t) => {
+  await fc.assert(
     fc.property(shaped, ({ shape, value }) => {
       const bytes = encoderOf(shape, namedShapes)(value);
       const read = decode(bytes, shape, namedShapes);
@@ -55,7 +55,7 @@ test("encoded values are decoded again, and have exactly one encoding", (t) => {
   );
 });
 
-test("caching the first part of a value never changes the encoding or the weight of the next one", (t) => {
+test("caching the first part of a value never changes the encoding or the weight of the next one", async (t) => {
   const inner = fc.constantFrom<Shape>(
     { of: "named", index: 0 },
     { of: "tuple", items: [{ of: "Text" }, { of: "Int" }] },
@@ -69,7 +69,7 @@ test("caching the first part of a value never changes the encoding or the weight
       picks: fc.array(fc.nat(2), { minLength: 8, maxLength: 8 }),
     });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, ({ shape, firsts, seconds, picks }) => {
       const write = encoderOf(shape, namedShapes);
       const weigh = weigherFor(shape, namedShapes);
@@ -83,8 +83,8 @@ test("caching the first part of a value never changes the encoding or the weight
   );
 });
 
-test("weights are the same as the general ones, alone and in a list", (t) => {
-  fc.assert(
+test("weights are the same as the general ones, alone and in a list", async (t) => {
+  await fc.assert(
     fc.property(shaped, ({ shape, value }) => {
       t.is(weigherFor(shape, namedShapes)(value), weight(value));
       if (shape.of !== "tuple" || !Array.isArray(value)) return t.fail("a tuple");
@@ -153,7 +153,7 @@ test("shapes without parts, or with any number of parts, have no generated code"
 const word = /^(?:use|strict|return|v|const|let|if|typeof|number|bytes|length|sum|size|true|last|kept|most|p\d+|w)$/;
 const member = /\bw\.(?:int|rat|text|bytes|principal|size|weight)\(/g;
 
-test("the generated code has only known words, whatever names a shape has", (t) => {
+test("the generated code has only known words, whatever names a shape has", async (t) => {
   const odd = { name: "process", amount: null };
   const shapes = [
     { ...odd, constructors: [{ name: "exit", fields: [{ of: "Text" } as const], labels: ["globalThis"] }] },
@@ -174,7 +174,7 @@ test("the generated code has only known words, whatever names a shape has", (t) 
   const texts = textsOf(of, shapes);
   t.is(texts.length, 2);
   for (const text of texts) t.deepEqual(strange(text), []);
-  fc.assert(fc.property(few, (shape) => textsOf(shape, namedShapes).every((text) => strange(text).length === 0)));
+  await fc.assert(fc.property(few, (shape) => textsOf(shape, namedShapes).every((text) => strange(text).length === 0)));
   t.deepEqual(strange("return w.exit(process)"), ["exit", "process"]);
 });
 

@@ -33,8 +33,8 @@ function called(command: string, ...args: readonly (string | number)[]): Outcome
   return machines.map((machine) => execute(machine, "g", command, args, given));
 }
 
-test("codePoints returns the code points in order, for the same gas in both evaluators", (t) => {
-  fc.assert(
+test("codePoints returns the code points in order, for the same gas in both evaluators", async (t) => {
+  await fc.assert(
     fc.property(fc.string({ unit: anyCharacter, maxLength: 80 }), (text) => {
       const [one, other] = called("letters", text);
       t.deepEqual(one?.value, { items: Array.from(text, (letter) => letter.codePointAt(0) ?? 0) });
@@ -80,7 +80,7 @@ function ours(bytes: Uint8Array): string | null {
   return decoded.ok ? decoded.text : null;
 }
 
-test("decodes what the platform's strict decoder decodes, and refuses what it refuses", (t) => {
+test("decodes what the platform's strict decoder decodes, and refuses what it refuses", async (t) => {
   const encoder = new TextEncoder();
   const mostlyGood = fc
     .tuple(fc.string({ unit: anyCharacter }), fc.nat(), fc.nat({ max: 255 }), fc.boolean())
@@ -89,7 +89,7 @@ test("decodes what the platform's strict decoder decodes, and refuses what it re
       if (isBroken && bytes.length > 0) bytes[at % bytes.length] = byte;
       return bytes;
     });
-  hold(
+  await hold(
     t,
     fc.property(fc.oneof(mostlyGood, fc.uint8Array({ max: 255, maxLength: 8 })), (bytes) => {
       t.is(ours(bytes), platform(bytes));

@@ -109,7 +109,7 @@ test("the largest and the smallest number are accepted, and none beyond", (t) =>
   t.throws(() => canonical(-end), { message: /TooLarge/ });
 });
 
-test("UTF-8 is the platform's, for texts of all letters and lengths", (t) => {
+test("UTF-8 is the platform's, for texts of all letters and lengths", async (t) => {
   const texts = fc.oneof(
     fc.string({ unit: anyCharacter, maxLength: 60 }),
     fc
@@ -121,7 +121,7 @@ test("UTF-8 is the platform's, for texts of all letters and lengths", (t) => {
     t.is(utf8(text), wanted);
     t.is(utf8Size(text), wanted.length);
   };
-  fc.assert(fc.property(texts, same));
+  await fc.assert(fc.property(texts, same));
   for (const letter of [
     "\u007f",
     "\u0080",
@@ -137,9 +137,9 @@ test("UTF-8 is the platform's, for texts of all letters and lengths", (t) => {
   }
 });
 
-test("division rounds correctly for numbers of all lengths and signs", (t) => {
+test("division rounds correctly for numbers of all lengths and signs", async (t) => {
   const ints = fc.oneof(fc.integer(), fc.bigInt({ min: -(2n ** 200n), max: 2n ** 200n }));
-  fc.assert(
+  await fc.assert(
     fc.property(ints, ints, (a, b) => {
       const [x, y] = [canonical(BigInt(a)), canonical(BigInt(b))];
       if (y === 0) return;
@@ -204,8 +204,8 @@ function euclid(a: bigint, b: bigint): bigint {
 const ofBits = (most: number) =>
   fc.integer({ min: 1, max: most }).chain((bits) => fc.bigInt({ min: -(1n << BigInt(bits)), max: 1n << BigInt(bits) }));
 
-test("gcd gives Euclid's result for numbers of all lengths with common factors", (t) => {
-  fc.assert(
+test("gcd gives Euclid's result for numbers of all lengths with common factors", async (t) => {
+  await fc.assert(
     fc.property(ofBits(900), ofBits(900), ofBits(600), (a, b, common) => {
       const [x, y] = [a * common, b * common];
       return BigInt(gcd(canonical(x), canonical(y))) === euclid(x, y);

@@ -64,7 +64,7 @@ function started(): Machine {
   return machine;
 }
 
-test("whatever is bid, losers who show it get all back, and the seller the best bid and the other deposits", (t) => {
+test("whatever is bid, losers who show it get all back, and the seller the best bid and the other deposits", async (t) => {
   const property = fc.property(fc.array(bidder, { maxLength: 6 }), (bidders) => {
     const machine = started();
     const call = (of: string, name: string, args: readonly Value[], signer: string, now: number): boolean => {
@@ -107,5 +107,5 @@ test("whatever is bid, losers who show it get all back, and the seller the best 
     const earned = bidders.reduce((sum, { deposit, shows }) => sum + (shows ? 0 : deposit), best?.bid ?? 0);
     if (earned > 0) must(hasExactly(usd, "seller", earned));
   });
-  hold(t, property, 60);
+  await hold(t, property, 60);
 });

@@ -1,4 +1,4 @@
-/** docs/hopper/std.md has a section for each standard module. Each module has an example, on that page or in examples/. */
+/** docs/hopper/std.md links to each standard module. Each module has an example, on that page or in examples/. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
@@ -18,8 +18,9 @@ const sections = new Map(
 const names = readdirSync(room).map((file) => file.replace(/\.hop$/, ""));
 const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash("sha256").update(bytes).digest());
 
-test("it has a section for each module, and no other", (t) => {
-  t.deepEqual([...sections.keys()].toSorted(), names.toSorted());
+test("its table links to the source of each module, and to no other", (t) => {
+  const listed = Array.from(page.matchAll(/^\| \[(\w+)\]\(\.\.\/\.\.\/hopper\/std\/\1\.hop\)/gm), ([, name]) => name);
+  t.deepEqual(listed.toSorted(), names.toSorted());
 });
 
 const describedInFull = ["money", "books"];
@@ -38,10 +39,10 @@ for (const name of describedInFull) {
   });
 }
 
-for (const [name, section] of sections) {
+for (const name of names) {
   test(`${name}: its example checks, and its tests hold`, (t) => {
     const text = describedInFull.includes(name)
-      ? (/```hopper\n([\s\S]*?)```/.exec(section)?.[1] ?? "")
+      ? (/```hopper\n([\s\S]*?)```/.exec(sections.get(name) ?? "")?.[1] ?? "")
       : readFileSync(new URL(`examples/${name}.hop.txt`, import.meta.url), "utf8");
     const loaded = loadModule(createLibrary(sourceFinder()), { file: "std.md", text });
     if (!loaded.ok)

@@ -69,7 +69,7 @@ testStandardModule("std/note", [
     "a note stays where it is",
     "{ lock, due, held, .. } = take notes[id]",
     "{ lock, due, held, .. } = get notes[id]",
-    "effect-missing, get-asset",
+    "get-asset",
   ],
   [
     "`..` passes over the coin",

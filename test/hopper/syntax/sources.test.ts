@@ -1,14 +1,6 @@
-/** The reader of sources. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { sourceFinder } from "../../../client/find-source.ts";
 import { parseModule } from "../../../hopper/check/reader/parse.ts";
-import { formatModule } from "../../../hopper/tools/format-module.ts";
-import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts";
-import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
-import { testModule } from "../../../hopper/tools/test-module.ts";
-import { sha256 } from "../../../pools/sha256.ts";
 import { takesLessThan } from "../../processor-time.ts";
 import fc from "../../properties.ts";
 import { cases } from "../../search-size.ts";
@@ -58,25 +50,6 @@ test("ends of lines may be those of Windows", (t) => {
   t.deepEqual(parseModule(withCharacter("").replaceAll("\n", "\r\n")).diagnostics, []);
 });
 
-// The modules that docs/hopper/syntax.md shows are right, and their tests hold.
-
-const page = readFileSync(new URL("../../../docs/hopper/syntax.md", import.meta.url), "utf8");
-const blocks = [...page.matchAll(/```hopper\n([\s\S]*?)```/g)].map(([, text = ""]) => text);
-
-test("there are modules to check", (t) => t.true(blocks.length > 0));
-
-for (const [i, text] of blocks.entries()) {
-  test(`block ${i + 1} checks, its tests hold, and it is laid out as fmt does`, (t) => {
-    const loaded = loadModule(createLibrary(sourceFinder()), { file: "syntax.md", text });
-    if (!loaded.ok)
-      throw new Error(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join());
-    const { tests, laws } = testModule(loaded.module, loaded.imports, { sha256, seed: 1, runs: 50 });
-    t.true(tests.length > 0);
-    for (const { name, flaw } of [...tests, ...laws]) t.is(flaw, undefined, `${name} ${JSON.stringify(flaw)}`);
-    t.is(formatModule(text), text);
-  });
-}
-
 // For any change to a module's text, the parser ends quickly, and every span is within the text.
 
 const sources = hopFiles().map(({ text }) => text);
@@ -88,9 +61,9 @@ const change = fc.record({
   put: fc.constantFrom("", ...pieces.split(" ")),
 });
 
-test("8,000 changed modules: no throw, spans in the text and in order", (t) => {
+test("8,000 changed modules: no throw, spans in the text and in order", async (t) => {
   let broken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...sources), fc.array(change, { minLength: 1, maxLength: 4 }), (source, changes) => {
       let text = source;
       for (const { at, cut, put } of changes) {

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import test from "ava";
-import { createMessageConnection } from "vscode-languageserver/node.js";
+import { createMessageConnection } from "vscode-languageserver/node";
 import { sourceFinder } from "../../../client/find-source.ts";
 import { analyse, hoverAt } from "../../../hopper/tools/analysis.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";

@@ -43,9 +43,9 @@ test("modules of Juno's own are laid out so", (t) => {
   for (const { file, text } of modules) if (file.startsWith("hopper/")) t.is(formatModule(text), text, file);
 });
 
-test("whatever is done to spaces and lines, the tokens stay, and a second time changes nothing", (t) => {
+test("whatever is done to spaces and lines, the tokens stay, and a second time changes nothing", async (t) => {
   const texts = modules.filter(({ file }) => file.startsWith("hopper/")).map(({ text }) => text);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...texts),
       fc.array(fc.tuple(fc.nat(), fc.constantFrom(" ", "\n", "\n\n\n", "\t", "  -- x\n", "", "(", "}", "=", "1")), {

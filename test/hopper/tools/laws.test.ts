@@ -71,10 +71,10 @@ test("the same seed gives the same arguments, and another seed others", (t) => {
   t.true(runs.size > 1);
 });
 
-test("generated values can be stored and decoded, and the same choices generate them again", (t) => {
+test("generated values can be stored and decoded, and the same choices generate them again", async (t) => {
   const text = `${types}law l (a : Tree, b : List((Colour, Map(Text, Rat))), c : Maybe(Id), d : Principal, e : Time, f : Bytes) = true\n`;
   const { laws, module } = lowerTests(accepted(text));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const choices = chooseBySeed(seed);
       for (const { shape } of laws[0]?.params ?? []) {

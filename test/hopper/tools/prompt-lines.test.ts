@@ -1,40 +1,17 @@
-/** The prompt, its calls, and the page of the tools. */
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import test from "ava";
 import { principalsOf } from "../../../cli/hopper/signers.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { readWrittenExpectation } from "../../../client/contracts/written-call.ts";
-import { readSource, sourceFinder } from "../../../client/find-source.ts";
+import { readSource } from "../../../client/find-source.ts";
 import { completeLine, promptWords } from "../../../hopper/tools/complete.ts";
-import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts";
 import { runLine } from "../../../hopper/tools/run-line.ts";
 import { startSession } from "../../../hopper/tools/session.ts";
-import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
-import { testModule } from "../../../hopper/tools/test-module.ts";
 import { wantsMore } from "../../../hopper/tools/whole-line.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { readCall } from "../../client/read-call.ts";
 import { accepted } from "../../cluster/reason-of.ts";
 import { coinSource, escrowSource } from "../check/modules.ts";
-
-// The modules that docs/hopper/tools.md shows are right, and their tests and laws hold.
-
-const page = readFileSync(new URL("../../../docs/hopper/tools.md", import.meta.url), "utf8");
-const blocks = [...page.matchAll(/```hopper\n([\s\S]*?)```/g)].map(([, text = ""]) => text);
-
-test("there are modules to check", (t) => t.true(blocks.length > 0));
-
-for (const [i, text] of blocks.entries()) {
-  test(`block ${i + 1} checks, and its tests hold`, (t) => {
-    const loaded = loadModule(createLibrary(sourceFinder()), { file: "tools.md", text });
-    if (!loaded.ok)
-      throw new Error(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join());
-    const { tests, laws } = testModule(loaded.module, loaded.imports, { sha256, seed: 1, runs: 50 });
-    t.true(tests.length > 0);
-    for (const { name, flaw } of [...tests, ...laws]) t.is(flaw, undefined, `${name} ${JSON.stringify(flaw)}`);
-  });
-}
 
 // Input at the prompt: whole lines, signers, completion.
 
@@ -97,7 +74,7 @@ test("arguments are evaluated and encoded, for the module's own commands and imp
     gasLimit: 500,
     expect: [],
   });
-  const used = readCall(escrow, [], 'coin.issue(Unit(key("b"), "USD"), main(key("a")), 3)', 500);
+  const used = readCall(escrow, [], 'coin.issue(Unit(key("consortium"), "USD"), main(key("consortium")), 3)', 500);
   if (!used.ok || used.value.kind !== "call") throw new Error("not read");
   t.deepEqual([used.value.module, used.value.command, used.value.args[2]], ["std/coin", "issue", "\x03"]);
 });
@@ -114,7 +91,12 @@ test("errors in a call are reported with their position", (t) => {
     const read = readCall(escrow, [], call, 500);
     t.regex(read.ok ? "" : read.reason, reason);
   }
-  const failing = readCall(escrow, [], 'coin.issue(Unit(key("b"), "USD"), main(key("a")), 1 - 2)', 500);
+  const failing = readCall(
+    escrow,
+    [],
+    'coin.issue(Unit(key("consortium"), "USD"), main(key("consortium")), 1 - 2)',
+    500,
+  );
   t.deepEqual(failing, { ok: false, reason: "an argument fails with Negative" });
 });
 
@@ -122,7 +104,7 @@ test("an expectation is about the module's own table unless it names another", (
   const [named, own] = ["std/coin.", ""].map((path) =>
     readWrittenExpectation(
       accepted(checkSource(coin)),
-      `${path}purse[Unit(key("b"), "USD"), main(key("a"))] >= -30`,
+      `${path}purse[Unit(key("consortium"), "USD"), main(key("consortium"))] >= -30`,
       10_000,
     ),
   );

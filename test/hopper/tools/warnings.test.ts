@@ -83,13 +83,12 @@ test("code that means what it says gets no warning", (t) => {
     if (/^hopper\/(std|examples)/.test(file)) t.deepEqual(codesOf(text, file), [], file);
 });
 
-test("check and the prompt warn, and the module keeps its meaning", async (t) => {
+test("check refuses a lost update; the prompt warns, and the module keeps its meaning", async (t) => {
   const file = fileWith(t, sourceOf(sum));
-  for (const flags of [[], ["--rules", "6"]]) {
+  for (const flags of [[], ["--rules", "5"]]) {
     const { code, stderr } = await runJunoHere(["hopper", "check", file, ...flags]);
-    t.is(code, 0);
-    t.regex(stderr, /a\.hop:8:9: warning: this `let` does not change the `total`/);
-    t.notRegex(stderr, /refuse/);
+    t.is(code, 1);
+    t.regex(stderr, /a\.hop:8:9: error: this `let` does not change the `total`/);
   }
   const input =
     "go(true, 0, [1, 2, 3])\nget stock[1] or 12 * 15\ncommand f (n : Nat) = if n > 0 then { let n = 0 }\n1\n";
@@ -132,14 +131,15 @@ test("fmt formats a module that is indented by tabs and aligned by spaces", asyn
   t.like(warnings, [{ code: "tabs", span: { start: aligned.length + next.indexOf("\t") } }]);
 });
 
-test("the JSON of check has the warnings, and says which of them new clusters refuse", async (t) => {
-  const itemOf = async (body: string) =>
-    JSON.parse((await runJunoHere(["hopper", "check", "-o", "json", fileWith(t, sourceOf(body))])).stdout)[0];
-  t.like(await itemOf("get stock[0] or 0 + n"), {
+test("the JSON of check has warnings as mistakes, except the spellings that the given rules accept", async (t) => {
+  const itemOf = async (body: string, ...flags: string[]) =>
+    JSON.parse((await runJunoHere(["hopper", "check", "-o", "json", fileWith(t, sourceOf(body)), ...flags])).stdout)[0];
+  t.like(await itemOf("get stock[0] or 0 + n"), { ok: false, mistakes: [{ code: "long-default", line: 6 }] });
+  t.like(await itemOf(sum), { ok: false, mistakes: [{ code: "lost-update" }] });
+  t.like(await itemOf("get stock[0] or 0 + n", "--rules", "5"), {
     ok: true,
     warnings: [{ code: "long-default", line: 6, isRefused: true }],
   });
-  t.like(await itemOf(sum), { ok: true, warnings: [{ code: "lost-update", line: 8, column: 9, isRefused: false }] });
   t.deepEqual(Object.keys(await itemOf("n")), ["file", "ok", "path", "hash", "rules"]);
 });
 
@@ -161,7 +161,7 @@ test("however a module is indented, fmt keeps its errors and warnings, adds none
   const last = fc.constantFrom("mark(3)", "mark(3)", "- n", "-n");
   const file = fileWith(t, "");
   const seen = { formatted: 0, protected: 0 };
-  const holds = fc.asyncProperty(
+  const holds = fc.property(
     fc.array(statement, { minLength: 1, maxLength: 2 }),
     last,
     gaps,

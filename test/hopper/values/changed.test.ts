@@ -86,10 +86,10 @@ const calls = fc.array(
   { minLength: 12, maxLength: 24 },
 );
 
-test("changed programs never mix two units, and never spend without the owner", (t) => {
+test("changed programs never mix two units, and never spend without the owner", async (t) => {
   let ran = 0;
   const done = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), calls, (changes, plan) => {
       const source = changes.reduce(changed, lines).join("\n");
       if (!check(source, 2).ok) return;

@@ -126,7 +126,7 @@ function withLastTorn(kept: readonly Pending[], kind: CutKind, random: Random): 
 /** A write as one for each sector that it touches. */
 function sectorsOf(write: Extract<Change, { kind: "write" }>): Change[] {
   const parts: Change[] = [];
-  for (let at = 0; at < write.bytes.length; ) {
+  for (let at = 0; at < write.bytes.length;) {
     const to = Math.min(write.bytes.length, at + sectorBytes - ((write.at + at) % sectorBytes));
     parts.push({ ...write, at: write.at + at, bytes: write.bytes.subarray(at, to) });
     at = to;

@@ -84,7 +84,7 @@ const kinds = [undefined, "create", "write", "truncate", "sync", "unlink", "mkdi
 
 function callsOf(record: Buffer, root: string): Call[] {
   const calls: Call[] = [];
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const kind = kinds[record.readUInt8(at)];
     const pathBytes = record.readUInt32LE(at + 1);
     const offset = Number(record.readBigUInt64LE(at + 5));

@@ -98,7 +98,7 @@ function drive(play: State, node: SimNode): void {
   const { sinceMs } = noteTerm(play, { node: node.id, copy: 0 }, core.term);
   const { deadlineTick } = core;
   const isOver = play.now() - sinceMs > roundMs;
-  const isOpen = core.role.kind === "follower" && core.role.leader === undefined && core.backoff > 0;
+  const isOpen = core.role.kind === "follower" && core.role.leader === undefined && core.stall !== undefined;
   const until = isOver ? deadlineTick : isOpen ? deadlineTick - 1 : core.tick;
   while (core.tick < until && node.actors?.consensus.core === core) tickNow(node);
 }

@@ -37,7 +37,7 @@ async function conduct(): Promise<void> {
   const seed = wholeNumber("seed", values.seed);
   const minutes = minutesOf(values.minutes);
   const step = Math.min(availableParallelism(), Math.max(1, scenarios));
-  const progress = createProgress(process.stderr, "scenarios", process.env.NO_COLOR);
+  const progress = createProgress(process.stderr, "scenarios");
   const started = performance.now();
   let played = 0;
   let terms = 0;

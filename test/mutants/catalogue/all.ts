@@ -9,6 +9,7 @@ import { clientMutants } from "./clients.ts";
 import { commitMutants } from "./commits.ts";
 import { electionMutants } from "./elections.ts";
 import { linkMutants } from "./links.ts";
+import { partMutants } from "./parts.ts";
 import { pingMutants } from "./pings.ts";
 import { reportMutants } from "./reports.ts";
 import { waitMutants } from "./waits.ts";
@@ -22,6 +23,7 @@ export const allMutants: readonly Mutant[] = [
   ...waitMutants,
   ...linkMutants,
   ...pingMutants,
+  ...partMutants,
   ...reportMutants,
   ...catchUpMutants,
   ...changeMutants,

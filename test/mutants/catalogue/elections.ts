@@ -117,7 +117,7 @@ export const electionMutants: readonly Mutant[] = [
     name: "no-timer",
     breaks: "a silent leader is never given up (B03)",
     file: "consensus/step.ts",
-    find: "effects.push(...onTimerFired(state));",
+    find: "effects.push(...onNoProgress(state));",
     replace: "{}",
   },
 ];

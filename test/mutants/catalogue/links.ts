@@ -81,7 +81,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "seeks-only-highest-lock",
     breaks: "a candidate asks every peer for the highest lock, whose entries a liar withholds",
-    file: "consensus/terms/election.ts",
+    file: "consensus/catch-up/fetch-lock.ts",
     find: "role.shownLocks.get(node) ?? ",
     replace: "",
     ...fixed,

@@ -1,6 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { copyFromCheckout, cover, example, given, run, startNode, startOver } from "./terminal.ts";
+import { accepted } from "../../cluster/reason-of.ts";
+import { copyFromCheckout, cover, example, given, reader, run, startNode, startOver } from "./terminal.ts";
 
 cover("admins");
 
@@ -9,7 +12,21 @@ const quotas = { effect: "juno quota" };
 
 given(
   "a change that a second admin has to approve",
-  `juno init -n 1 --tls --admins 2 --rules ${newestRules - 1}`,
+  async () => {
+    const dir = join(reader.folder, "juno-data");
+    accepted(
+      await initCluster({
+        dir,
+        nodes: 1,
+        clients: 2,
+        admins: 2,
+        tls: true,
+        basePort: 0,
+        gateway: true,
+        rules: newestRules - 1,
+      }),
+    );
+  },
   () => startNode("node0"),
   "mv juno-data/admin1 .",
   () => run("juno admin threshold 1", 4),

@@ -7,7 +7,7 @@ import { copyFromCheckout, cover, example, given } from "./terminal.ts";
 
 /** These keep all processors busy, for ten seconds up to an hour. test/e2e and test/bench have small runs instead. */
 const measuring =
-  /^juno bench (first|throughput|cores|flood|latency|recovery|history|hosts|cluster|micro|gas|hopper|books|scaling|check|against|peers|all) /;
+  /^juno bench (first|throughput|cores|flood|latency|recovery|history|hosts|cluster|micro|gas|hopper|books|check|against|peers|all) /;
 const exceptions = (await examplesOf(["bench"])).filter((line) => measuring.test(line));
 
 cover("bench", exceptions);

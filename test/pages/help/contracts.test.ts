@@ -62,6 +62,7 @@ example("juno receipt 16537 > posting.json", /^Valid.*Tea/s, {
 example("juno contract query --ledger copy.sqlite --at 120 std/money 'now'", /^\d{13} for .*\n +at index/, {
   fill: () => ({ 120: paidAt }),
 });
+example("juno entries --from=-10", /Published shop/);
 example("juno entries --since 2026-03-01 --until 2026-03-31 -o csv", /Published shop/, {
   fill: () => ({ "2026-03-01": "2020-03-01", "2026-03-31": "2200-03-31" }),
 });
@@ -72,7 +73,7 @@ given("three CSV files, and another organisation", "juno client add south-client
     "reference,date,account,amount,memo\nC-1,2016-01-02,Assets:Bank,900.00,Capital\nC-1,2016-01-02,Equity,-900.00,Capital\n",
   );
   writeFileSync("payments.csv", "reference,date,Payer,Payee,amount\nP-1,2016-03-05,Assets:Bank,Expenses:Rent,200.00\n");
-  writeFileSync("bank.csv", "reference,date,amount,memo\nB-1,2016-05-06,-7.25,Fee\nB-2,2016-05-07,30.00,Refund\n");
+  writeFileSync("bank.csv", "reference,date,amount,memo\nB-1,2016-05-06,-7.25,Fee\nB-2,2016-05-07,-15.50,Card\n");
 });
 const balances = { effect: "juno books balances trade" };
 example("juno books open trade --currency USD", /trade/);
@@ -111,7 +112,7 @@ example("juno books debits trade South anyone", /S-1/, {
   effect: "juno books post trade S-1 South=3 Assets:Bank=-3 --day 2016-06-01",
 });
 example("juno books close trade 2016-12-31", /2016-12-31/);
-example("juno books open trade --currency EUR --keeper client0,gateway", /trade/);
+example("juno books open shop --currency EUR --keeper client0,gateway", /shop/);
 example("juno books list", /^(?=.*USD).*EUR/s);
 
 const asEast = "--config east.toml";

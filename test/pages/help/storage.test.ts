@@ -34,13 +34,15 @@ example(`juno gateway callers ${config}`, /shop .*read.*call:std\/money\.transfe
 example(`juno gateway revoke shop ${config}`, /revoked/i);
 
 given("a stopped cluster", () => stopAll(reader));
-example(`juno gateway downgrade ${config}`, /Version 0\.3 can use/);
 example("juno gateway offline archives monday.sqlite --genesis genesis.json", /Serving the ledger as of entry [1-9]/, {
   keepsRunning: true,
 });
 example("juno restore monday.sqlite --host e.example", /^juno-data\/node4\.card$/m);
 example("juno recover juno-data/node1 juno-data/node3 --dir successor", /: ok/, {
   effect: "juno config check successor/node0/config.toml",
+});
+example("juno recover monday.sqlite --genesis juno-data/genesis.json --dir restored", /: ok/, {
+  effect: "juno config check restored/node0/config.toml",
 });
 given("a node whose state has diverged twice", () => {
   for (const index of [1, 2])

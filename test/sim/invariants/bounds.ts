@@ -46,7 +46,7 @@ export function bounded(): Invariant {
       atMost("commands that wait", core.pool.waitingCount - displaced, commandsWaitingMax + overdrawn);
     }
     atMost("timeouts", core.timeouts.size, validators);
-    if (node.olderConsensus === undefined) atMost("contacts", core.contacts.size, Math.max(0, validators - 1));
+    atMost("contacts", core.contacts.size, Math.max(0, validators - 1));
     atMost("votes held back", core.heldVotes.size, validators);
     for (const said of actors.tracker.book.said.values()) atMost("votes of one node", said.size, pointsPerNodeMax);
   }

@@ -51,18 +51,15 @@ export function certificateSound(): Invariant {
   };
 }
 
-/** A validator that has entered a term can prove it, also after a restart. Older versions store no proof. */
+/** A validator that has entered a term can prove it, also after a restart. */
 export function termProofKept(): Invariant {
   const name = "TermProofKept";
-  /** By node: the highest term that it was in with an older version. */
-  const unproven = new Map<NodeId, number>();
   return {
     name,
-    onStep: (_, { id, actors, olderConsensus }, actor) => {
+    onStep: (_, { id, actors }, actor) => {
       if (actor !== "consensus" || actors === undefined || !isActive(actors.consensus.core)) return;
       const { term, termProof, origin } = actors.consensus.core;
-      if (olderConsensus !== undefined) unproven.set(id, term);
-      const needsProof = term > Math.max(origin.term, unproven.get(id) ?? 0) || termProof !== undefined;
+      const needsProof = term > origin.term || termProof !== undefined;
       if (needsProof && termProof?.value.term !== term) broken(name, `node ${id} has no proof of its term ${term}`);
     },
   };

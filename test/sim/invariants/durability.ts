@@ -1,5 +1,5 @@
 /** Invariants of the disk. */
-import { createNodeStateMachine } from "../../../cluster/replica/node-state-machine.ts";
+
 import { requestWindowWidth } from "../../../consensus/request-window.ts";
 import { nothingMore } from "../../../consensus/state.ts";
 import { isContractCommand } from "../../../state-machine/contract-command.ts";
@@ -11,6 +11,7 @@ import { type Certificate, sameBytes } from "../../../wire/types.ts";
 import { inOrder } from "../../state-machine/demo/model-accounts.ts";
 import { apply, createLedger } from "../../state-machine/demo/model-ledger.ts";
 import { add, formatRational, rationalOf, zero } from "../../state-machine/demo/rational.ts";
+import { simStateMachine } from "../cluster.ts";
 import type { SimNode } from "../sim-node.ts";
 import { broken, hex, type Invariant, key, keyOf, type World } from "../world.ts";
 
@@ -126,7 +127,7 @@ export function replayedFromGenesis(): Invariant {
     const own = hex(io.machine.stateHash());
     if (checked.has(`${appliedIndex} ${own}`)) return;
     checked.add(`${appliedIndex} ${own}`);
-    const machine = createNodeStateMachine(members.cluster, members.configuration);
+    const machine = simStateMachine(members.cluster, members.configuration);
     const ledger = createLedger();
     const done = new Set<string>();
     const highest = new Map<number, number>();

@@ -75,7 +75,7 @@ function byTexts(demo: Demo, text: string): Uint8Array {
   return parsed.ok ? demo.front(Buffer.from(` ${text}`)) : encodeOutcome(failed(parsed.text));
 }
 
-test("transfers from bytes to bytes have the outcomes of those by way of texts", (t) => {
+test("transfers from bytes to bytes have the outcomes of those by way of texts", async (t) => {
   const balance = fc.constantFrom(
     "100",
     "9999999",
@@ -85,7 +85,7 @@ test("transfers from bytes to bytes have the outcomes of those by way of texts",
     "999999999999999",
     "9".repeat(64),
   );
-  hold(
+  await hold(
     t,
     fc.property(counts, balance, fc.array(command, { maxLength: 60 }), (count, each, commands) => {
       const direct = opened(count, each);
@@ -99,7 +99,7 @@ test("transfers from bytes to bytes have the outcomes of those by way of texts",
   );
 });
 
-test("any bytes in a transfer have the outcome of the general way", (t) => {
+test("any bytes in a transfer have the outcome of the general way", async (t) => {
   const usual = Buffer.from("transfer(Acct1->Acct2, 12%1)");
   const changed = fc.tuple(fc.nat(usual.length - 1), fc.nat(255)).map(([at, byte]) => {
     const payload = Buffer.from(usual);
@@ -108,7 +108,7 @@ test("any bytes in a transfer have the outcome of the general way", (t) => {
   });
   const direct = opened(names.length, "100");
   const other = opened(names.length, "100");
-  hold(
+  await hold(
     t,
     fc.property(changed, (payload) => {
       const text = payload.toString();

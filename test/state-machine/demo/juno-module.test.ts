@@ -54,7 +54,7 @@ const command = fc.oneof(
 );
 
 for (const evaluator of ["compiled", "reference"] as const) {
-  test(`random commands: the same texts and changes as the model's (${evaluator})`, (t) => {
+  test(`random commands: the same texts and changes as the model's (${evaluator})`, async (t) => {
     const property = fc.property(fc.constantFrom(0, 0, 26, 40), fc.array(command, { maxLength: 30 }), (extra, all) => {
       const [model, demo] = [createLedger(), startFront(evaluator)];
       const opening = ["a", "b", "c", "\u{1f600}", "\uff21"].flatMap((one) => [
@@ -67,7 +67,7 @@ for (const evaluator of ["compiled", "reference"] as const) {
         if (found !== undefined) throw new Error(found);
       }
     });
-    hold(t, property, evaluator === "compiled" ? 150 : 30);
+    await hold(t, property, evaluator === "compiled" ? 150 : 30);
   });
 }
 

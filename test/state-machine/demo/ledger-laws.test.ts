@@ -79,8 +79,8 @@ function amountsOf(model: Model): Record<string, string> {
   return Object.fromEntries(Array.from(model, ([key, { n, d }]) => [key, formatRational(rational(n, d))]));
 }
 
-test("the ledger agrees with a naive model, command by command", (t) => {
-  hold(
+test("the ledger agrees with a naive model, command by command", async (t) => {
+  await hold(
     t,
     fc.property(extra, commands, (count, texts) => {
       const ledger = opened(count);
@@ -95,7 +95,7 @@ test("the ledger agrees with a naive model, command by command", (t) => {
   );
 });
 
-test("transfers conserve the total, and no balance is ever negative", (t) => {
+test("transfers conserve the total, and no balance is ever negative", async (t) => {
   const total = (ledger: Demo): string => {
     let sum = { n: 0n, d: 1n };
     for (const balance of modelOf(ledger).values()) {
@@ -104,7 +104,7 @@ test("transfers conserve the total, and no balance is ever negative", (t) => {
     }
     return formatRational(rational(sum.n, sum.d));
   };
-  hold(
+  await hold(
     t,
     fc.property(extra, fc.array(transfer, { maxLength: 40 }), (count, texts) => {
       const ledger = opened(count);
@@ -117,8 +117,8 @@ test("transfers conserve the total, and no balance is ever negative", (t) => {
   );
 });
 
-test("failed commands and observations change nothing", (t) => {
-  hold(
+test("failed commands and observations change nothing", async (t) => {
+  await hold(
     t,
     fc.property(extra, commands, (count, texts) => {
       const ledger = opened(count);
@@ -134,8 +134,8 @@ test("failed commands and observations change nothing", (t) => {
   );
 });
 
-test("replayed diffs give the state; each is sorted and has every changed account once", (t) => {
-  hold(
+test("replayed diffs give the state; each is sorted and has every changed account once", async (t) => {
+  await hold(
     t,
     fc.property(extra, commands, (count, texts) => {
       const ledger = opened(count);
@@ -158,8 +158,8 @@ test("replayed diffs give the state; each is sorted and has every changed accoun
   );
 });
 
-test("a restored ledger has the same hash and the same further outcomes", (t) => {
-  hold(
+test("a restored ledger has the same hash and the same further outcomes", async (t) => {
+  await hold(
     t,
     fc.property(extra, commands, commands, (count, first, then) => {
       const ledger = opened(count);
@@ -173,8 +173,8 @@ test("a restored ledger has the same hash and the same further outcomes", (t) =>
   );
 });
 
-test("equal balances are equal states, whatever commands led to them", (t) => {
-  hold(
+test("equal balances are equal states, whatever commands led to them", async (t) => {
+  await hold(
     t,
     fc.property(
       fc.uniqueArray(
@@ -198,10 +198,10 @@ test("equal balances are equal states, whatever commands led to them", (t) => {
   );
 });
 
-test("any bytes have an outcome", (t) => {
+test("any bytes have an outcome", async (t) => {
   const ledger = opened(0);
   const before = ledger.stateHash();
-  hold(
+  await hold(
     t,
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const { ok, text } = ledger.apply(bytes);

@@ -35,8 +35,8 @@ test("outcomes have the recorded bytes", (t) => {
   t.is(hex({ ok: true, text: "x".repeat(300), diff: [] }), `01ac02${"78".repeat(300)}00`);
 });
 
-test("an outcome is encoded in its own memory and decoded again", (t) => {
-  hold(
+test("an outcome is encoded in its own memory and decoded again", async (t) => {
+  await hold(
     t,
     fc.property(outcome, (original) => {
       const bytes = encodeOutcome(original);
@@ -47,11 +47,11 @@ test("an outcome is encoded in its own memory and decoded again", (t) => {
   );
 });
 
-test("texts of any length are written as UTF-8", (t) => {
+test("texts of any length are written as UTF-8", async (t) => {
   const long = fc
     .tuple(fc.oneof(text, fc.string({ maxLength: 200 })), fc.nat(40_000))
     .map(([words, size]) => words + "-".repeat(size));
-  hold(
+  await hold(
     t,
     fc.property(outcome, long, (original, words) => {
       for (const one of [original, { ...original, text: words }, { ...original, text: words.repeat(3) }]) {
@@ -93,13 +93,13 @@ test("texts of any size are decoded again", (t) => {
   }
 });
 
-test("decoding is total, and accepts one encoding for each outcome", (t) => {
+test("decoding is total, and accepts one encoding for each outcome", async (t) => {
   const damaged = fc.tuple(outcome, fc.nat(), fc.nat({ max: 255 })).map(([original, at, byte]) => {
     const bytes = encodeOutcome(original);
     bytes[at % bytes.length] = byte;
     return bytes;
   });
-  hold(
+  await hold(
     t,
     fc.property(fc.oneof(damaged, fc.uint8Array({ max: 4 }), fc.uint8Array()), (bytes) => {
       const decoded = decodeOutcome(bytes);

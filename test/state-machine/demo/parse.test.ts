@@ -156,7 +156,7 @@ test("limits hold at max - 1, max and max + 1", (t) => {
   t.true(read(`transfer(${names},${digits}%${digits})`), "a full route of full names fits");
 });
 
-test("parse never throws, and reports an error as one line of ASCII with a position in the text", (t) => {
+test("parse never throws, and reports an error as one line of ASCII with a position in the text", async (t) => {
   const piece = fc.oneof(
     fc.constantFrom(
       "CreateAccount",
@@ -178,7 +178,7 @@ test("parse never throws, and reports an error as one line of ASCII with a posit
     fc.array(piece, { maxLength: 12 }).map((pieces) => pieces.join("")),
     fc.string({ unit: fc.nat({ max: 0xffff }).map((unit) => String.fromCharCode(unit)) }),
   );
-  hold(
+  await hold(
     t,
     fc.property(text, (input) => {
       const parsed = parse(input);
@@ -200,9 +200,9 @@ function isAccountName(name: string): boolean {
   );
 }
 
-test("all commands accept the same names", (t) => {
+test("all commands accept the same names", async (t) => {
   const name = fc.oneof(fc.string({ unit: anyCharacter, minLength: 1, maxLength: 8 }), fc.string({ minLength: 1 }));
-  hold(
+  await hold(
     t,
     fc.property(name, (account) => {
       const isName = isAccountName(account);

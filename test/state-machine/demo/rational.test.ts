@@ -17,8 +17,8 @@ function isReduced({ n, d }: Rational): boolean {
   return d > 0n && x === 1n;
 }
 
-test("a fraction is reduced, its denominator positive, its value the quotient", (t) => {
-  hold(
+test("a fraction is reduced, its denominator positive, its value the quotient", async (t) => {
+  await hold(
     t,
     fc.property(fc.oneof(whole, small), fc.oneof(whole, small), (n, d) => {
       fc.pre(d !== 0n);
@@ -30,8 +30,8 @@ test("a fraction is reduced, its denominator positive, its value the quotient", 
   t.deepEqual(rational(0n, -7n), { n: 0n, d: 1n });
 });
 
-test("sum and difference agree with naive cross multiplication", (t) => {
-  hold(
+test("sum and difference agree with naive cross multiplication", async (t) => {
+  await hold(
     t,
     fc.property(fraction, fraction, (a, b) => {
       const sum = add(a, b);
@@ -47,8 +47,8 @@ test("sum and difference agree with naive cross multiplication", (t) => {
   t.deepEqual(add(rational(1n, 6n), rational(1n, 3n)), { n: 1n, d: 2n });
 });
 
-test("addition is commutative and associative, subtraction its inverse", (t) => {
-  hold(
+test("addition is commutative and associative, subtraction its inverse", async (t) => {
+  await hold(
     t,
     fc.property(fraction, fraction, fraction, (a, b, c) => {
       t.deepEqual(add(a, b), add(b, a));
@@ -58,8 +58,8 @@ test("addition is commutative and associative, subtraction its inverse", (t) => 
   );
 });
 
-test("isLess compares the values", (t) => {
-  hold(
+test("isLess compares the values", async (t) => {
+  await hold(
     t,
     fc.property(fraction, fraction, (a, b) => {
       t.is(isLess(a, b), subtract(a, b).n < 0n);

@@ -103,8 +103,8 @@ const positive = fc.oneof(
   fc.integer({ min: 0, max: 308 }).map((e) => Number(`1e${e}`)),
 );
 
-test("the digits identify the double, and differ from the platform's only at an interval's end or in a tie", (t) => {
-  hold(
+test("the digits identify the double, and differ from the platform's only at an interval's end or in a tie", async (t) => {
+  await hold(
     t,
     fc.property(positive, (x) => {
       const shown = showDouble(exactly(x));
@@ -126,9 +126,9 @@ test("the digits identify the double, and differ from the platform's only at an 
   );
 });
 
-test("a quotient of numbers below 2^53 is shown as the double that IEEE division gives", (t) => {
+test("a quotient of numbers below 2^53 is shown as the double that IEEE division gives", async (t) => {
   const whole = fc.oneof(fc.integer({ min: 1, max: 1000 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }));
-  hold(
+  await hold(
     t,
     fc.property(whole, whole, (n, d) => {
       t.is(Number(showDouble(rational(BigInt(n), BigInt(d)))), n / d);
@@ -137,9 +137,9 @@ test("a quotient of numbers below 2^53 is shown as the double that IEEE division
   );
 });
 
-test("a quotient of large numbers is shown as the nearest double, the even one of two", (t) => {
+test("a quotient of large numbers is shown as the nearest double, the even one of two", async (t) => {
   const large = fc.bigInt({ min: 1n, max: 1n << 500n });
-  hold(
+  await hold(
     t,
     fc.property(large, large, (n, d) => {
       const r = rational(n, d);
@@ -155,8 +155,8 @@ test("a quotient of large numbers is shown as the nearest double, the even one o
   );
 });
 
-test("the exponent begins below 0.1 and at 10^7", (t) => {
-  hold(
+test("the exponent begins below 0.1 and at 10^7", async (t) => {
+  await hold(
     t,
     fc.property(positive, (x) => {
       t.is(showDouble(exactly(x)).includes("e"), x < 0.1 || x >= 1e7);

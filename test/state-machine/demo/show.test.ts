@@ -35,9 +35,9 @@ for (const [text, shown] of known) {
   test(`${JSON.stringify(text)} is quoted as ${shown}`, (t) => t.is(showText(text), shown));
 }
 
-test("a quoted text is printable ASCII, and different texts are quoted differently", (t) => {
+test("a quoted text is printable ASCII, and different texts are quoted differently", async (t) => {
   const text = fc.string({ unit: anyCharacter });
-  hold(
+  await hold(
     t,
     fc.property(text, text, (a, b) => {
       t.regex(showText(a), /^"[ -~]*"$/);
@@ -47,7 +47,7 @@ test("a quoted text is printable ASCII, and different texts are quoted different
   const awkward = fc.string({
     unit: fc.constantFrom("\\", "S", "O", "H", "\u000e", "1", "3", "\u0085", "é", "&", '"'),
   });
-  hold(
+  await hold(
     t,
     fc.property(awkward, awkward, (a, b) => {
       t.is(showText(a) === showText(b), a === b);

@@ -1,4 +1,4 @@
-/** Opening rows changes no outcome, and its time for a unit of gas stays within a multiple of a transfer's. */
+/** Decoding changes no outcome, and its time for a unit of gas stays within a multiple of a transfer's. */
 import test from "ava";
 import { payloadOf, transferCall } from "../../../bench/harness/money-accounts.ts";
 import { createRandom } from "../../../bench/harness/random.ts";
@@ -6,21 +6,19 @@ import { startMoneyMachine } from "../../../bench/parts/bench-machine.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { medianOf, processorMs } from "../../processor-time.ts";
-import { isLongForm } from "../../search-size.ts";
-import { apply, ask, startHost } from "./host.ts";
-import { storedRows } from "./stored-rows.ts";
+import { isLongForm, searchSeed } from "../../search-size.ts";
+import { decodings } from "./decoded-values.ts";
+import { apply, ask, type Host, type Sent, startHost, withGas } from "./host.ts";
 
-/** Nested parts take longer than flat ones, and so does building the keys for `entries` (SECURITY.md). */
-const factorMaxOf = (isFlat: boolean, use: string): number => (isFlat && use !== "list" ? 20 : 60);
+const factorMax = 10;
 /** The median counts, since the platform may optimise code or collect garbage during a measurement. */
-const measurementCount = 9;
-/** The short form compares the outcomes of all rows. It times only empty lists, keys with functions, and the slowest rows. */
-const alwaysTimed = /times (\[+\]+ in|(insert\(emptyMap\(\), true|capturing).* with a function)/;
-const timesAllRows = isLongForm || process.env.JUNO_COSTLY === "all";
+const measurementCount = 7;
+/** The short form runs one case in so many, and those without a kind of value. */
+const oneIn = isLongForm || process.env.JUNO_COSTLY === "all" ? 1 : 19;
 
 const money = await startMoneyMachine(100, new AbortController().signal);
 const random = createRandom(1);
-const transfers = Array.from({ length: 2000 }, () => payloadOf(transferCall(money.accounts, 0, random)));
+const transfers = Array.from({ length: 500 }, () => payloadOf(transferCall(money.accounts, 0, random)));
 const gasOfTransfers = transfers
   .map((payload) => Number(/for (\d+) gas/.exec(showOutcome(money.apply(payload, 0)).text)?.[1]))
   .reduce((sum, gas) => sum + gas);
@@ -29,38 +27,57 @@ function transferMsPerGas(): number {
   return processorMs(() => transfers.map((payload) => money.apply(payload, 0))) / gasOfTransfers;
 }
 
-let worst = { factor: 0, what: "" };
-test.after((t) => t.log(`worst: ${worst.factor.toFixed(1)} times, ${worst.what}`));
+const transferGas = gasOfTransfers / transfers.length;
 
-for (const { description, isFlat, setUp, calls } of storedRows()) {
-  test.serial(`rows that are not open: ${description}`, (t) => {
+function pack({ machine }: Host): void {
+  const { openRows } = machine.contracts.machine.home;
+  while (openRows.count > 0) openRows.trim();
+}
+
+/** Includes packing the rows again. Any command has a fixed cost, so one with less gas than a transfer counts as a transfer. */
+function factorOf(host: Host, entry: Sent, fill: Sent | undefined): number {
+  const msPerGas = (): number => {
+    if (fill !== undefined) apply(host, fill);
+    pack(host);
+    const ms = processorMs(() => {
+      host.machine.apply(entry.payload, entry.client, ++host.index);
+      pack(host);
+    });
+    return ms / Math.max(transferGas, host.machine.lastGas());
+  };
+  // A short call is repeated until the platform has compiled its code.
+  for (let gas = 0; gas < 100_000; gas += Math.max(transferGas, host.machine.lastGas())) msPerGas();
+  return medianOf(measurementCount, msPerGas) / medianOf(3, transferMsPerGas);
+}
+
+const found: { readonly factor: number; readonly what: string }[] = [];
+test.after.always((t) => {
+  for (const { factor, what } of found.sort((a, b) => b.factor - a.factor).slice(0, 5))
+    t.log(`${factor.toFixed(1)} times: ${what}`);
+});
+
+for (const [number, { description, publication, fill, calls }] of decodings().entries()) {
+  if ((number + searchSeed) % oneIn !== 0 && /^\d/.test(description)) continue;
+  test.serial(`decoding ${description}`, (t) => {
     const open = startHost({ rules: newestRules, validators: 1 });
     const packed = startHost({ rules: newestRules, validators: 1, openRowsMax: 0 });
-    for (const host of [open, packed]) for (const entry of setUp) t.like(apply(host, entry), { ok: true });
-    const { openRows } = packed.machine.contracts.machine.home;
-    const pack = (): void => {
-      while (openRows.count > 0) openRows.trim();
-    };
-    for (const [name, entry] of Object.entries(calls)) {
-      pack();
-      const { text } = apply(packed, entry);
-      t.regex(text, /^Fault Done/);
-      t.is(text, apply(open, entry).text);
-      pack();
-      if (!timesAllRows && !alwaysTimed.test(description)) continue;
-      const run = (): void => {
-        for (let i = 0; i < 4; i++) {
-          apply(packed, entry);
-          pack();
-        }
-      };
-      const measure = (): number => processorMs(run) / (4 * packed.machine.lastGas()) / transferMsPerGas();
-      const factorMax = factorMaxOf(isFlat, name);
-      const factor = medianOf(measurementCount, measure);
-      t.log(`${name}: ${factor.toFixed(1)} times, for ${packed.machine.lastGas()} gas`);
-      if (factor > worst.factor) worst = { factor, what: `${name} of ${description}` };
-      t.true(factor <= factorMax, name);
+    for (const host of [open, packed]) t.regex(apply(host, publication).text, /^Published/);
+    for (const [name, whole] of Object.entries(calls(open))) {
+      const succeeds = name.endsWith("!");
+      for (const entry of [whole, withGas(whole, 1000) as Sent]) {
+        for (const host of [open, packed]) t.regex(apply(host, fill).text, /^\(\) for/);
+        pack(packed);
+        const outcome = apply(packed, entry);
+        t.deepEqual(outcome, apply(open, entry));
+        if (entry === whole) t.regex(outcome.text, succeeds ? /^(?!Fault|Error)/ : /^Fault Done/);
+        const factor = factorOf(packed, entry, outcome.diff.length > 0 ? fill : undefined);
+        const what = `${name} of ${description}, for ${packed.machine.lastGas()} gas`;
+        found.push({ factor, what });
+        t.true(factor <= factorMax, `${factor.toFixed(1)} times: ${what}`);
+      }
     }
-    t.is(ask(packed, "a", "get t[7]"), ask(open, "a", "get t[7]"));
+    for (const host of [open, packed]) apply(host, fill);
+    pack(packed);
+    t.is(ask(packed, "a", "size(scan t limit 9)"), ask(open, "a", "size(scan t limit 9)"));
   });
 }

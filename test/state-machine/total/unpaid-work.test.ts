@@ -1,6 +1,5 @@
 /** Work on a value ends with the gas. These tests count visits to parts; prices.test.ts measures time. */
 import test from "ava";
-import { dealRules } from "../../../deals/private-machine.ts";
 import { limits, sizeCharges } from "../../../hopper/ir/cost-table.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { weight } from "../../../hopper/run/compare.ts";
@@ -53,7 +52,7 @@ function counted(host: Host, command: string, length: number) {
 
 const commands = Array.from(source.matchAll(/^command (\w+)/gm), ([, name = ""]) => name);
 
-for (const rules of [dealRules, 5, newestRules]) {
+for (const rules of [4, 5, newestRules]) {
   test(`under rules ${rules}, a call with little gas does not visit all 32,768 places of a shared part`, (t) => {
     const host = hostWith(source, rules);
     for (const command of commands) {
@@ -220,7 +219,7 @@ test("a query pays for a large result from rules 6 on", (t) => {
   for (const asked of [old, host]) t.regex(ask(asked, "a", "shared(eight(eight(true)))"), /^Fault (TooLarge|OutOfGas)/);
 });
 
-test("a query lists as many keys and rows as under rules 5", (t) => {
+test("a query of rules 6 lists as many keys and rows as under rules 5, and one of rules 7 as many keys", (t) => {
   const votes = `table votes : (poll : Nat, voter : Principal) => Bool
 table ballots : Nat => List(Bool)
 command fill (at : Nat) =
@@ -229,7 +228,7 @@ command fill (at : Nat) =
     put votes[1, role(self, showInt(at + i))] = true
     put ballots[at + i] = ballot
   }`;
-  const [old, host] = [hostWith(votes, 5), hostWith(votes)];
+  const [old, host] = [hostWith(votes, 5), hostWith(votes, 6)];
   for (const asked of [old, host])
     for (let i = 0; i < 6; i++) t.like(apply(asked, call("a", "fill", 1700 * i)), { ok: true });
   const ballots =
@@ -241,6 +240,9 @@ command fill (at : Nat) =
     t.true(Number.parseInt(now?.[1] ?? "", 10) > 1_000_000);
   }
   for (const asked of [old, host]) t.regex(ask(asked, "a", "scan votes[1] limit 10200"), /^Fault OutOfGas/);
+  apply(host, { kind: "change", validators: 1, rules: 7 });
+  t.regex(ask(host, "a", "scan votes[1] limit 9600"), /^\[/);
+  t.regex(ask(host, "a", ballots), /^Fault OutOfGas/);
 });
 
 test("a query may have an operator after `or`", (t) => {

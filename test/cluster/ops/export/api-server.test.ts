@@ -45,7 +45,17 @@ async function siteOf(t: ExecutionContext, namespace: string, applicationBytes?:
   await shell(`kubectl label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
   await shell("kubectl create quota team --hard=requests.cpu=16,requests.memory=64Gi");
   const exportSteps = async (image = "registry.example/juno:1") => {
-    const { code, stderr } = await runJunoHere(["export", "k8s", "--dir", dir, "--out", out, "--image", image]);
+    const { code, stderr } = await runJunoHere([
+      "export",
+      "k8s",
+      "--no-tls",
+      "--dir",
+      dir,
+      "--out",
+      out,
+      "--image",
+      image,
+    ]);
     t.is(code, 0, stderr);
     return stderr.match(/(?<=^ +)kubectl apply.*/gm) ?? [];
   };
@@ -69,14 +79,14 @@ async function siteOf(t: ExecutionContext, namespace: string, applicationBytes?:
 }
 
 test("all pods are created under a quota and restricted Pod Security, and an upgrade can leave the gateway for last", async (t) => {
-  const { shell, get, exportSteps, exportAndApply } = await siteOf(t, "pods");
+  const { out, shell, get, exportSteps, exportAndApply } = await siteOf(t, "pods");
   await exportAndApply();
   await eventually("five pods", async () => (await get("pods")).length === 5 || undefined, 120_000);
 
   await exportSteps("registry.example/juno:2");
   const versions = async (kind: string) =>
     (await get(kind)).map(({ spec }) => spec.template.spec.containers[0].image.at(-1));
-  const page = readFileSync(new URL("../../../../docs/operating/deploying.md", import.meta.url), "utf8");
+  const page = readFileSync(join(out, "juno-README.md"), "utf8");
   await shell(/(?<=^\$ )kubectl apply .*!=gateway.*/m.exec(page)[0]);
   t.deepEqual([await versions("statefulsets"), await versions("deployments")], [["2", "2", "2", "2"], ["1"]]);
 });

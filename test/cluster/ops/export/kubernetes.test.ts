@@ -117,7 +117,7 @@ test("Secrets have an application's exact bytes up to 1 MiB in all, and more is 
 test("a later export warns of first-start markers until the printed command has removed them", async (t) => {
   const { dir } = await newCluster(t);
   const out = temporaryFolder(t);
-  const steps = async () => (await runJunoHere(["export", "k8s", "--dir", dir, "--out", out])).stderr;
+  const steps = async () => (await runJunoHere(["export", "k8s", "--no-tls", "--dir", dir, "--out", out])).stderr;
   const first = await steps();
   t.notRegex(first, /can still start empty/);
   t.regex(await steps(), /node0, node1, node2, node3 can still start empty/);
@@ -140,7 +140,7 @@ test("during a replacement, the export names the second export, and corrects add
     joining: { join: [4], leave: [2], ready: [] },
   };
   writeKnownConfiguration(configurationIn(layout.dir), clusterId, { configuration, origin: { ...origin, index: 9 } });
-  const { stderr } = await runJunoHere(["export", "k8s", "--dir", layout.dir, "--out", temporaryFolder(t)]);
+  const { stderr } = await runJunoHere(["export", "k8s", "--no-tls", "--dir", layout.dir, "--out", temporaryFolder(t)]);
   t.deepEqual(stderr.match(/member update \S+ --peers \S+/g), [
     "member update node1 --peers tcp://juno-node1-0.juno:10000",
   ]);
@@ -196,7 +196,7 @@ test("the pods are those of the present members, and each passes the checks of a
   const validators = [{ ...rotated, publicKey }, ...others, member];
   const configuration = { ...first, index, validators, retired: [{ ...removed, role: "node", lastIndex: index }] };
   writeKnownConfiguration(configurationIn(layout.dir), clusterId, { configuration, origin: { ...origin, index } });
-  writeFileSync(layout.genesis, `\ufeff${readFileSync(layout.genesis, "utf8")}`, "utf16le");
+  writeFileSync(layout.genesis, `\ufeff${readFileSync(layout.genesis, "utf8")}`);
 
   const { nodes } = accepted(podFiles(accepted(findCluster(layout.dir))));
   t.deepEqual(

@@ -47,14 +47,21 @@ test("a cluster spread over machines: each node finds the others at their hosts,
   if (!result.ok) throw new Error(result.reason);
   const config = readNodeConfig(result.value.nodes[0]?.config ?? "", {}, {});
   t.deepEqual(config.ok && [config.value.listen.peers, config.value.peers], [
-    "tcp://0.0.0.0:10000",
-    [{ id: 1, url: "tcp://b.example:10000", clients: "tcp://b.example:10100" }],
+    "tls+tcp://0.0.0.0:10000",
+    [{ id: 1, url: "tls+tcp://b.example:10000", clients: "tls+tcp://b.example:10100" }],
   ]);
   const client = readClientConfig(result.value.clients[0]?.config ?? "", {}, {});
   t.deepEqual(client.ok && client.value.nodes.map(({ url }) => url), [
-    "tcp://a.example:10100",
-    "tcp://b.example:10100",
+    "tls+tcp://a.example:10100",
+    "tls+tcp://b.example:10100",
   ]);
+  const places = [{ host: "10.0.0.1" }, { host: "[::1]" }, {}, { hosts: ["a.example"], tls: false }];
+  const encrypted = [];
+  for (const [i, place] of places.entries()) {
+    await initCluster({ dir: join(dir, `place${i}`), nodes: 1, clients: 0, ...place });
+    encrypted.push(readFileSync(join(dir, `place${i}/node0/config.toml`), "utf8").includes('peers = "tls+tcp:'));
+  }
+  t.deepEqual(encrypted, [true, false, false, false]);
   const wrong = await initCluster({ dir: join(dir, "x"), nodes: 3, clients: 1, hosts: ["a.example"] });
   t.regex(wrong.ok ? "" : wrong.reason, /must be 1, the number of hosts; is 3/);
 });

@@ -1,5 +1,7 @@
 /** A stream like `process.stdout` that keeps the text written to it. */
+
 import { Socket } from "node:net";
+import { WriteStream } from "node:tty";
 import type { Output } from "../../../../cluster/ops/launch/launcher-view.ts";
 
 export type Captured = {
@@ -13,7 +15,11 @@ export type Captured = {
   readonly fail: (error: Error) => void;
 };
 
-export function capturedOutput(terminal?: { readonly columns: number; readonly rows: number }): Captured {
+/** A terminal has colours unless `env` turns them off. */
+export function capturedOutput(
+  terminal?: { readonly columns: number; readonly rows: number },
+  env: object = {},
+): Captured {
   // Never connected: a stream with all the methods and events of stdout, whose writes go to us.
   const stream = new Socket();
   let text = "";
@@ -22,8 +28,9 @@ export function capturedOutput(terminal?: { readonly columns: number; readonly r
     text += part;
     return !blocked;
   };
+  const hasColors = (): boolean => WriteStream.prototype.hasColors(16, { TERM: "xterm", ...env });
   return {
-    output: Object.assign(stream, { write }, terminal === undefined ? {} : { ...terminal, isTTY: true }),
+    output: Object.assign(stream, { write, hasColors }, terminal === undefined ? {} : { ...terminal, isTTY: true }),
     text: () => text,
     block: () => {
       blocked = true;

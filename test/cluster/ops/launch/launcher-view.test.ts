@@ -28,11 +28,10 @@ function view(
   summaryMs = 10_000,
   pinned: readonly string[] = [],
 ) {
-  const [stdout, stderr] = [capturedOutput(terminal), capturedOutput()];
+  const [stdout, stderr] = [capturedOutput(terminal, env), capturedOutput()];
   const holds: boolean[] = [];
   const shown = launcherView({
     names: ["node0", "node1"],
-    env,
     stdout: stdout.output,
     stderr: stderr.output,
     summaryMs,

@@ -21,7 +21,7 @@ type Setting = {
 async function launched(t: ExecutionContext, { task = "", terminal, spoil, ...changes }: Setting = {}) {
   const layout = accepted(await initCluster({ dir: temporaryFolder(t), nodes: 2, clients: 0, basePort: 14_000 }));
   if (spoil !== undefined) appendFileSync(layout.nodes[1]?.config ?? "", spoil);
-  const [stdout, stderr] = [capturedOutput(terminal), capturedOutput()];
+  const [stdout, stderr] = [capturedOutput(terminal, { NO_COLOR: "1" }), capturedOutput()];
   const [stop, kill] = [new AbortController(), new AbortController()];
   const running: Promise<UpReport> = up({
     nodes: layout.nodes,
@@ -186,7 +186,8 @@ test("a reader that reads no more does not keep the cluster from stopping", asyn
   stdout.block();
   await waitUntil("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
   stop.abort();
-  t.is((await running).exitCode, 0);
+  const { exitCode, nodes } = await running;
+  t.is(exitCode, 0, JSON.stringify(nodes));
   t.deepEqual(
     pids().map(alive),
     pids().map(() => false),

@@ -41,10 +41,10 @@ test("each node has a colour of its own, the launcher bold", (t) => {
   t.deepEqual(
     [0, 1, 6, undefined].map((index) => show(index, "x").text),
     [
-      "\u001b[36ma    | \u001b[0mx\n",
-      "\u001b[33mb    | \u001b[0mx\n",
-      "\u001b[36mg    | \u001b[0mx\n",
-      "\u001b[1mjuno | \u001b[0mx\n",
+      "\u001b[36ma    | \u001b[39mx\n",
+      "\u001b[33mb    | \u001b[39mx\n",
+      "\u001b[36mg    | \u001b[39mx\n",
+      "\u001b[1mjuno | \u001b[22mx\n",
     ],
   );
 });
@@ -77,12 +77,13 @@ test("lines come out without their ends, an empty one too, and a last one withou
   t.deepEqual(split(["a\n\nb\r\nc"]), ["a", "", "b", "c"]);
   t.deepEqual(split(["a\n"]), ["a"]);
   t.deepEqual(split([]), []);
+  t.deepEqual(split(['"a\u2028b"\n']), ['"a\u2028b"']);
   t.deepEqual(split(["a\r", "\nb"]), ["a", "b"]);
 });
 
-test("how the text is cut into parts does not matter", (t) => {
+test("how the text is cut into parts does not matter", async (t) => {
   const text = fc.array(fc.constantFrom("a", "b", "\n", "ü"), { maxLength: 60 }).map((all) => all.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.array(fc.nat(60)), (whole, cuts) => {
       const at = [0, ...cuts.sort((a, b) => a - b), whole.length];
       t.deepEqual(split(at.map((from, i) => whole.slice(from, at[i + 1] ?? from))), split([whole]));

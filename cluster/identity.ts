@@ -1,2 +1,0 @@
-/** The pages of released versions import this path. */
-export * from "../config/identity.ts";

@@ -1,0 +1,70 @@
+/** Findings and pictures follow from the traits of measurements, and not from their labels. */
+import { join } from "node:path";
+import test from "ava";
+import { readRun } from "../../bench/compare.ts";
+import { coresBenchmark } from "../../bench/cores.ts";
+import { faultsBenchmark, floodBenchmark } from "../../bench/flood.ts";
+import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { hostsBenchmark } from "../../bench/hosts.ts";
+import { latencyBenchmark, sizesBenchmark } from "../../bench/latency.ts";
+import { peersBenchmark } from "../../bench/peers.ts";
+import { recoveryBenchmark } from "../../bench/recovery.ts";
+import { limitsOf, warningsOf } from "../../bench/report/findings.ts";
+import { withTraits } from "../../bench/report/old-labels.ts";
+import type { Report } from "../../bench/report/report.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import type { WithTraits } from "../../bench/report/traits.ts";
+import { publishedFolder } from "../../bench/report/write-pages.ts";
+import { separateBenchmark } from "../../bench/throughput.ts";
+
+const backwards = (label: string): string => [...label].reverse().join("");
+
+/** Spells the label of everything that has traits backwards. */
+function reworded(run: RunFile): RunFile {
+  const inEach = <Item extends WithTraits>(items: readonly Item[], field: string): Item[] =>
+    items.map((item) => {
+      const label = item[field];
+      return item.traits === undefined ? item : { ...item, [field]: backwards(label) };
+    });
+  const field = run.benchmark === "peers" ? "x" : "series";
+  const [rows, samples, summary] = [run.rows, run.samples, run.summary].map((items) => inEach(items, field));
+  const conditions = Object.entries(run.conditions).map(([kind, items]) => [kind, inEach(items, "name")]);
+  return { ...run, rows, samples, summary, conditions: Object.fromEntries(conditions) };
+}
+
+/** All but the texts: the limits, the warnings, and each picture's points and the measurements of its caption. */
+function decisionsOf(run: RunFile, { pictures }: Report): object {
+  return {
+    limits: limitsOf(run).map(({ resource, share }) => [resource, share]),
+    warnings: warningsOf(run).map(({ short }) => short),
+    pictures: pictures(run).map(({ name, spec, shows = () => true }) => ({
+      name,
+      numbers: JSON.stringify(spec).match(/"(x|y|value|min|max)":[\d.e-]+/g),
+      shown: run.conditions.observations.map(shows),
+    })),
+  };
+}
+
+const published = [
+  floodBenchmark,
+  faultsBenchmark,
+  hostsBenchmark,
+  latencyBenchmark,
+  sizesBenchmark,
+  peersBenchmark,
+  recoveryBenchmark,
+  separateBenchmark,
+].map((report): [string, Report] => [join(publishedFolder, `${report.name}.json`), report]);
+
+for (const [path, report] of [...published, ["test/bench/run-of-layouts.json", coresBenchmark] as const])
+  test(`other labels change no finding and no point of a picture: ${report.name}`, (t) => {
+    const run = mustHave(readRun(path));
+    t.notDeepEqual(reworded(run).summary, run.summary);
+    t.deepEqual(decisionsOf(reworded(run), report), decisionsOf(run, report));
+  });
+
+test("a run file that has traits gets no further ones from its labels", (t) => {
+  const run = mustHave(readRun(join(publishedFolder, "latency.json")));
+  const withoutTraits = { ...run.rows[0], series: "cores=1", traits: undefined };
+  t.is(withTraits({ ...run, rows: [withoutTraits, ...run.rows] }).rows[0].traits, undefined);
+});
