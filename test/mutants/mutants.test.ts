@@ -1,5 +1,6 @@
 /** The simulator notices each broken rule, by the schedule that noticed it before. */
 import { readFileSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import { faultyRules } from "../chaos/faulty-rules.ts";
 import * as batchSizes from "../sim/batch-sizes.ts";
@@ -15,6 +16,9 @@ const results = readResults();
 /** A change of the program may shift the schedules: then these are tried. */
 const moreMax = 600;
 const found: Hunted[] = [];
+
+// A hunt never yields to the event loop. Without this, ava could report no test before the whole file has ended.
+test.afterEach.always(() => setImmediate());
 
 test.after.always(() => {
   if (process.env.UPDATE_GOLDEN === "1") writeResults(found);
