@@ -18,7 +18,7 @@ import { type Compared, compare, type Status, whyConflict, whyRestored } from ".
 import { explainDirection, explainDoubts } from "./explain-doubts.ts";
 import { type FileFlags, type FileJob, readFile, withBook, wordsOf } from "./file-job.ts";
 import { type Balances, balancesOf, findDoubts } from "./find-doubts.ts";
-import { type BankMatch, compareBank, hasSameReference, matchBank, readSurroundings } from "./match-bank.ts";
+import { type BankMatch, compareBank, hasSameReference, matchBank, newRowsOf, readSurroundings } from "./match-bank.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
 import { legsKey, unusedPrefix, withoutRevision } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
@@ -142,7 +142,7 @@ async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promis
     const around = await readSurroundings(job, match);
     const message = explainDoubts(job, match, findDoubts(job, match, around, allowSimilar), file);
     if (message !== undefined) throw new Stop(message);
-    reportBalances(job, balancesOf(job, match, around));
+    reportBalances(job, balancesOf(job, match, around), newRowsOf(match).length > 0);
     return match;
   } catch (error) {
     if (!isGone(error)) throw error;
@@ -154,14 +154,16 @@ async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promis
 }
 
 /** The two differ only for an account's first file, and for an old one that brings nothing. */
-function reportBalances({ session, book, checked }: FileJob, balances: Balances | undefined): void {
+function reportBalances(
+  { session, book, checked }: FileJob,
+  balances: Balances | undefined,
+  hasNewRows: boolean,
+): void {
   if (balances === undefined) return;
   const { inBook, inFile } = balances;
   const show = (units: bigint): string => showAmount(units, book.decimals);
-  const verdict =
-    inBook === inFile
-      ? "which agrees with the file"
-      : `and the file gives ${show(inFile)}. If the book lacks an opening balance, enter it with juno books post`;
+  const advice = hasNewRows ? ". If the book lacks an opening balance, enter it with juno books post" : "";
+  const verdict = inBook === inFile ? "which agrees with the file" : `and the file gives ${show(inFile)}${advice}`;
   const text = `With these rows, ${checked.account} has ${show(inBook)} at the end of ${checked.lastDay}, ${verdict}.`;
   session.context.process.stderr.write(`${visible(text)}\n`);
 }

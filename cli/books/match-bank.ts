@@ -127,7 +127,7 @@ export async function matchBank(job: FileJob, account: string, needsReference: b
 export async function readSurroundings(job: FileJob, match: BankMatch): Promise<Surroundings> {
   const { firstDay, lastDay, balance } = job.checked;
   const amounts = new Set(newRowsOf(match).map(amountOf));
-  const isWanted = (line: StatementLine): boolean => amounts.has(line.amount) && !hasDerivedReference(line);
+  const isWanted = (line: StatementLine): boolean => amounts.has(line.amount);
   const to = shiftDay(firstDay, -1);
   // Only its history tells a card that is paid off from a new account.
   const mayBeNew = match.opening === 0n && (balance?.opening ?? 0n) !== 0n;

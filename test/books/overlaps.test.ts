@@ -272,6 +272,29 @@ test.serial("a column of counterparts hides neither a cheque nor a cancelled pay
   t.regex(stderr, /lacks these .*\n {2}"b2x"/);
 });
 
+for (const [titles, id] of [
+  [plain, ""],
+  [ids, "a1x,"],
+]) {
+  test.serial(`a transfer from an own account with the columns ${titles} is not posted twice`, async (t) => {
+    for (const day of ["@04", "@06", "@08"]) {
+      const book = await openBook();
+      const transfer = `${titles}|${id}${day},Transfer,-100`;
+      t.like(await book.load(transfer, "--account", "Savings", "--counterpart", "Bank"), { code: 0 });
+      const stops = await importAsAdvised(book, `${plain}|@05,Tea,-1|=@07,Transfer,100|@07,Bus,-2`);
+      t.regex(stops[0] ?? "", /line 3 .* may be /, day);
+      t.is(await book.balance(), 97, day);
+    }
+  });
+}
+
+test.serial("an older export that brings nothing does not advise an opening balance", async (t) => {
+  const book = await bookWith([opening, morning, `${balanced}|@14,Shop,-6,990|@15,Tea,-1,989`]);
+  const { code, stderr } = await book.load(morning, ...bank);
+  t.is(code, 0);
+  t.regex(stderr, /Bank has 990.00 at the end of 2025-03-14, and the file gives 996.00.\n/);
+});
+
 test.serial("a column of sides is ignored only if it repeats the signs", async (t) => {
   const book = await openBook();
   const sides = `${plain},Type|@13,Deposit,300,Credit|@14,Fuel,30,Debit|@15,Fee,5,Debit|@16,Fee reversed,-5,Debit`;
