@@ -1,5 +1,5 @@
 /** A cluster that has lost its quorum goes on in a successor. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
@@ -11,6 +11,7 @@ import { loadEngine } from "../../pools/engine.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { type Ended, runJuno } from "../cli/juno-process.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const { verify } = await loadEngine("simd");
@@ -50,14 +51,25 @@ test("each choice of survivors keeps all answered commands, or says that there a
     const index = history.ok ? history.value.end.index : 0;
     t.true(some.length === 1 || index >= last, `${some.map(({ node }) => node)}: ${index}, and ${last} was answered`);
   }
+  const lockedEnd = accepted(historyToContinue(survivors)).end.index;
   for (const { close } of survivors) close();
 
   const recover = async (nodes: readonly number[], run = runJunoHere): Promise<Ended> => {
     const paths = nodes.map((node) => cluster.layout.nodes[node]?.dir ?? "");
     return run(["recover", ...paths, "--dir", join(folder, nodes.join("")), "--base-port", "0", "--threads", "1"]);
   };
+  const moveData = (node: number, from: string, to: string): void => {
+    const { dir = "" } = cluster.layout.nodes[node] ?? {};
+    renameSync(join(dir, from), join(dir, to));
+  };
+  const withNeighbours = await recover([0]);
+  t.regex(withNeighbours.stdout, /every command that was answered is in it, if 2 of these 4 validators were honest/);
+  t.regex(withNeighbours.stdout, new RegExp(`continues after index ${lockedEnd}\\b`));
+  for (const node of [0, 2]) moveData(node, "data", "lost");
   const both = await recover([1, 3], runJuno);
+  moveData(3, "data", "lost");
   const alone = await recover([1]);
+  moveData(3, "lost", "data");
   t.regex(both.stdout, /every command that was answered is in it, if 2 of these 2 validators were honest/);
   t.regex(both.stderr, /Never start the old cluster's nodes again. Next: .*up --dir/);
   t.regex(alone.stdout, /COMMANDS MAY BE LOST: 1 of the 2 validators/);

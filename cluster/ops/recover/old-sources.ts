@@ -17,6 +17,7 @@ export type OldSources = {
 
 type Options = Trust & {
   readonly ledgers: readonly string[];
+  /** Archives, and the stores of nodes that were not named. One that cannot be used only causes a warning. */
   readonly archives: readonly string[];
   readonly onWarning?: (text: string) => void;
 };
@@ -36,7 +37,7 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
     const survivor = whole.ok ? whole : openSurvivor(file, genesis, verify, "end");
     if (survivor.ok) survivors.push(opened.adopt(survivor.value, ({ close }) => close()));
     const copy = survivor.ok ? copyIn(survivor.value.db, survivor.value.file, options) : openCopy(file);
-    const isStore = basename(file) === "ledger.sqlite";
+    const isStore = isStoreFile(file);
     const { validators } = copy?.changes.at(-1)?.configuration ?? configurationOf(genesis);
     const isTrusted = !whole.ok && isStore && validators.length === 1 && validators[0]?.id === copy?.node;
     if (copy !== undefined) copies.push({ ...copy, isTrusted });
@@ -46,11 +47,18 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
     onWarning(`${whole.reason.split(";")[0]}; ${copy === undefined ? "it is not used" : "its sound parts are used"}`);
   }
   for (const file of archives.filter((one) => !ledgers.includes(one))) {
-    const copy = openCopy(file);
+    // A store's lock can cover answered commands whose commit certificate no disk has.
+    const store = isStoreFile(file) ? openSurvivor(file, genesis, verify, "end") : undefined;
+    if (store?.ok) survivors.push(opened.adopt(store.value, ({ close }) => close()));
+    const copy = store?.ok ? copyIn(store.value.db, store.value.file, options) : openCopy(file);
     if (copy === undefined) onWarning(`${file} is damaged or another cluster's; it is not used`);
     else copies.push(copy);
   }
   return { survivors, copies, folders, isDamaged };
+}
+
+function isStoreFile(file: string): boolean {
+  return basename(file) === "ledger.sqlite";
 }
 
 /** The copies, with the displaced entries of the history's source in place of its last ones. */

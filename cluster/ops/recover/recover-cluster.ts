@@ -68,7 +68,7 @@ export type Recovered = {
   readonly missing: readonly Span[];
   /** Committed entries after `index`, which cannot be applied because an earlier one is missing. */
   readonly lost: readonly Span[];
-  /** The number of validators whose ledgers were given, and how many honest ones show every commit. */
+  /** The number of validators whose ledgers were read, and how many honest ones show every commit. */
   readonly validators: number;
   readonly needed: number;
 };
