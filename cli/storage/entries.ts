@@ -3,6 +3,7 @@
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import { entriesPerPageMax, pageBytesMax } from "../../gateway/limits.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import { GatewayError } from "../../sdk/errors.ts";
 import { type EntryFilter, queryOf } from "../../sdk/events.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
@@ -12,7 +13,7 @@ import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
-import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
+import { type GatewayFlags, gatewayOf, isGone, stopOf, Unavailable } from "../with-gateway.ts";
 
 export type EntriesFlags = GatewayFlags & {
   readonly from?: number;
@@ -57,9 +58,16 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
     // Otherwise a saved listing would look complete. The line is no JSON, so programs fail on it too.
     if (hasBegun) stdout.write(`${output === "json" ? "\n" : ""}INCOMPLETE: the listing failed here\n`);
     const { code, message } = stopOf(error);
-    return fail(this, code, `${message}${isGone(error) ? "; start there with --from, or ask another gateway" : ""}`);
+    return fail(this, code, `${message}${remedyOf(error, flags)}`);
   }
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
+}
+
+function remedyOf(error: unknown, { since, until }: EntriesFlags): string {
+  if (isGone(error)) return "; start there with --from, or ask another gateway";
+  const cause = error instanceof Unavailable ? error.cause : undefined;
+  const lacksTimes = cause instanceof GatewayError && cause.code === "no-quorum";
+  return lacksTimes && (since ?? until) === undefined ? "; add --stale to list them without" : "";
 }
 
 /** Gives the texts of a contract's entry dates, members' names and decimals. */
@@ -87,7 +95,8 @@ async function readableEntries(gateway: Gateway): Promise<(entry: Entry) => Prom
 /** Up to the index that the gateway has now, once it has read the log itself. */
 async function* pagesOf(gateway: Gateway, { from = 1, ...flags }: EntriesFlags): AsyncGenerator<Page> {
   const { index: end } = await gateway.json<{ index: number }>("/v1/modules");
-  const filter = { ...flags, text: true, timed: true, reports: false, typed: true };
+  // The newest entries get their times only while a quorum runs.
+  const filter = { ...flags, text: true, timed: !flags.stale, reports: false, typed: true };
   if (from < 0) return yield* await newestPages(gateway, -from, filter);
   for (let next = from; ;) {
     const page = await gateway.json<Page>(`/v1/entries${queryOf({ from: next, limit: entriesPerPageMax }, filter)}`);

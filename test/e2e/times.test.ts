@@ -114,6 +114,21 @@ test.serial("the mirror, CSV and juno verify show the entry's time", async (t) =
   await t.throwsAsync(juno("receipt", "999999", "--gateway", gateway.url), { message: /code 1: .*not committed yet/ });
 });
 
+test.serial("juno entries --stale lists the newest command without a quorum that could give it a time", async (t) => {
+  const stopped = [2, 3].flatMap((node) => cluster.processes[node]?.child ?? []);
+  const { index } = await ledger.send({ module: "a/clock", command: "read", args: {} });
+  for (const child of stopped) child.kill("SIGSTOP");
+  t.teardown(() => {
+    for (const child of stopped) child.kill("SIGCONT");
+  });
+  const listing = ["entries", "--stale", "--from=-1", "--gateway", gateway.url, "-o", "json"];
+  const newest = await eventually("the command", async () => {
+    const { code, stdout } = await runJunoHere(listing);
+    return code === 0 ? JSON.parse(stdout).find((entry) => entry.index === index) : undefined;
+  });
+  t.like(newest, { ok: true, call: { command: "read" } });
+});
+
 test.serial("`now` is fresh after an outage", async (t) => {
   const stopped = [2, 3].flatMap((node) => cluster.processes[node]?.child ?? []);
   for (const child of stopped) child.kill("SIGSTOP");
