@@ -39,7 +39,10 @@ export function bareQuorum(all: readonly NodeStatus[], down: readonly number[]):
   const voting = running.length - cutOff.length;
   if (voting > quorumOf(validators))
     return "WARNING: with these links, the next failure can stop the cluster; repair them before you stop a node";
-  return `WARNING: only ${voting} of ${validators} validators take part, so the next failure stops the cluster; start or reconnect the others`;
+  const effect = validatorsIn(all).some(({ isAbstaining }) => isAbstaining === true)
+    ? "can stop the cluster until the next term"
+    : "stops the cluster; start or reconnect the others";
+  return `WARNING: only ${voting} of ${validators} validators take part, so the next failure ${effect}`;
 }
 
 /** Until something commits, the leaf of a star sees the same as a node whose other peers are down. */

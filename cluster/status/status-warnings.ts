@@ -180,7 +180,7 @@ function abstentions(rows: readonly StatusRow[]): string[] {
     .filter(({ isAbstaining }) => isAbstaining === true)
     .map(
       ({ name, term }) =>
-        `WARNING: ${printable(name)} does not vote in term ${term}, since entries that it had acknowledged were replaced; restart the leader to begin the next term`,
+        `WARNING: ${printable(name)} does not vote in term ${term}, since it installed a snapshot over entries that it had acknowledged; restart the leader to begin the next term`,
     );
 }
 

@@ -93,4 +93,5 @@ test("a validator that abstains is named, and is no vote", (t) => {
   const statuses = statusesWith(4, []).map((status) => (status.id === 2 ? { ...status, isAbstaining: true } : status));
   t.like(attend(statuses), { faultsLeft: 0 });
   t.regex(tableOf(statuses), /WARNING: node2 does not vote in term \d+, .*restart the leader/);
+  t.regex(bareQuorum(statuses, []) ?? "", /only 3 of 4 validators .* can stop the cluster until the next term$/);
 });
