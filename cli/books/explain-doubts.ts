@@ -8,19 +8,19 @@ import { showAmount } from "../../sdk/decimals.ts";
 import { visible } from "../print-data.ts";
 import { shiftDay } from "./days.ts";
 import { type FileJob, wordsOf } from "./file-job.ts";
-import { type Balances, type Doubts, type Pair, pairsOf } from "./find-doubts.ts";
+import { type Balances, type Doubts, type Pair, pairsOf, type Twins } from "./find-doubts.ts";
 import { negated } from "./look-up.ts";
 import { amountOf, type BankMatch, type BookLine, hasSameReference, newRowsOf, sumOf } from "./match-bank.ts";
 import { unusedPrefix } from "./references.ts";
 import { quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 
-/** Of the postings by hand that one row may be. */
+/** Of the postings that one row may be. */
 const listedMax = 10;
 
 /** Undefined if there is no doubt. */
 export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, file: string): string | undefined {
-  const { lacksDirection, differing, lacking, outdated, unproven, entered } = doubts;
+  const { lacksDirection, differing, lacking, outdated, unproven, entered, received } = doubts;
   if (lacksDirection) return explainDirection(job, match.rows, file);
   const named = [
     ...section(
@@ -36,11 +36,14 @@ export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, fi
       unproven.map((pair) => `${describeRow(pair.row)} may be ${describeLine(pair)}`),
     ),
     ...section(
-      "These rows have the amounts of postings by hand. Delete each row that is the same payment:",
-      entered.map(({ row, lines }) => {
-        const listed = lines.slice(0, listedMax).map(describeLine).join(" or ");
-        return `${describeRow(row)} may be ${listed}${lines.length > listedMax ? " or …" : ""}`;
-      }),
+      "These rows have the amounts of postings by hand, or of transfers from another account's export. Delete each row that is the same payment:",
+      entered.map((twins) => describeTwins(twins, describeLine)),
+    ),
+    ...section(
+      "The counterparts of these rows have these amounts already. If a row is the same payment, give it the counterpart of that posting:",
+      received.map((twins) =>
+        describeTwins(twins, (line) => `${describeLine(line)} with the counterpart ${line.posting.legs[1]?.account}`),
+      ),
     ),
   ];
   if (differing === undefined && named.length === 0) return undefined;
@@ -68,6 +71,11 @@ function section(heading: string, items: readonly string[]): readonly string[] {
 
 function describeRow(row: CheckedPosting): string {
   return `line ${row.line} (${describe(row, amountOf(row))})`;
+}
+
+function describeTwins({ row, lines }: Twins, describeTwin: (line: BookLine) => string): string {
+  const listed = lines.slice(0, listedMax).map(describeTwin).join(" or ");
+  return `${describeRow(row)} may be ${listed}${lines.length > listedMax ? " or …" : ""}`;
 }
 
 function describeLine({ posting, amount }: BookLine): string {

@@ -17,6 +17,7 @@ import {
   isStanding,
   newRowsOf,
   type Surroundings,
+  settlingDays,
   sumOf,
 } from "./match-bank.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
@@ -39,8 +40,13 @@ export type Doubts = {
   /** Rule 5: the rows that may only be equal to their lines. */
   readonly unproven: readonly Pair[];
   /** Rule 6: the new rows that may be postings by hand. */
-  readonly entered: readonly { readonly row: CheckedPosting; readonly lines: readonly BookLine[] }[];
+  readonly entered: readonly Twins[];
+  /** Rule 6 for the counterparts: the new rows that may be transfers of which the book has the other side. */
+  readonly received: readonly Twins[];
 };
+
+/** A new row, and the lines of which it may be a repeat. */
+export type Twins = { readonly row: CheckedPosting; readonly lines: readonly BookLine[] };
 
 /** The file next to the book. */
 type Facts = Surroundings & {
@@ -54,9 +60,6 @@ type Facts = Surroundings & {
   /** The first day of which the file has all payments. For a card's statement, that is its first day of posting. */
   readonly coveredFrom: string;
 };
-
-/** How long a bank takes to settle a pending payment. */
-const settlingDays = 7;
 
 export function pairsOf({ lines }: BankMatch): readonly Pair[] {
   return lines.filter((line): line is Pair => line.row !== undefined);
@@ -102,6 +105,7 @@ export function findDoubts(job: FileJob, match: BankMatch, around: Surroundings,
     outdated: allowSimilar ? [] : findOutdated(facts),
     unproven: agrees ? [] : fitsAsNew ? unnamed : findUnproven(facts, unnamed),
     entered: allowSimilar ? [] : findEntered(facts, agrees),
+    received: allowSimilar ? [] : findReceived(match, facts),
   };
 }
 
@@ -199,5 +203,17 @@ function findEntered({ earlier, lines, later, fresh }: Facts, agrees: boolean): 
     (byAmount.get(amountOf(row)) ?? []).filter(
       (line) => onFileDays.has(line) || daysBetween(line.posting.day, row.day) <= clearingDays,
     );
+  return fresh.map((row) => ({ row, lines: linesOf(row) })).filter(({ lines }) => lines.length > 0);
+}
+
+/** The file's balances say nothing about its counterparts. */
+function findReceived({ account }: BankMatch, { opposite, fresh }: Facts): readonly Twins[] {
+  const unlinked = opposite.filter((line) => isStanding(line) && line.posting.legs[1]?.account !== account);
+  const byLeg = Map.groupBy(unlinked, ({ amount, posting }) => `${amount} ${posting.legs[0]?.account}`);
+  const linesOf = ({ legs, day }: CheckedPosting): readonly BookLine[] =>
+    legs
+      .slice(1)
+      .flatMap((leg) => byLeg.get(`${leg.amount} ${leg.account}`) ?? [])
+      .filter(({ posting }) => daysBetween(posting.day, day) <= settlingDays);
   return fresh.map((row) => ({ row, lines: linesOf(row) })).filter(({ lines }) => lines.length > 0);
 }

@@ -41,14 +41,18 @@ export type BankMatch = {
 
 /**
  * The account's lines within `clearingDays` of the file's days. Of the earlier ones, it has only those with the amount of a new row,
- * or all of them if the account begins at 0 and the file does not.
+ * or all of them if the account begins at 0 and the file does not. `opposite` are lines of the new rows' counterparts that have the amount
+ * of such a row's leg, within `settlingDays` of the file's days.
  */
-export type Surroundings = { readonly earlier: readonly BookLine[]; readonly later: readonly BookLine[] };
+export type Surroundings = Readonly<Record<"earlier" | "later" | "opposite", readonly BookLine[]>>;
 
 type Likeness = (posting: Omit<CheckedPosting, "line">) => string;
 
 /** How long a cheque may take. With a whole month, each rent that was entered by hand would put the next one in doubt. */
 export const clearingDays: number = 28;
+
+/** How long a bank takes to settle a pending payment or a transfer. */
+export const settlingDays: number = 7;
 
 /** The reference without the endings that have made it unique. An identifier never gets a day as its ending, but may contain one. */
 function nameOf({ hasIdentifiers }: CheckedFile, { ref, day }: Pick<CheckedPosting, "ref" | "day">): string {
@@ -136,7 +140,23 @@ export async function readSurroundings(job: FileJob, match: BankMatch): Promise<
   return {
     earlier: amounts.size === 0 ? [] : (await readLines(job, match, before)).lines,
     later: (await readLines(job, match, after)).lines,
+    opposite: await readOpposite(job, match),
   };
+}
+
+async function readOpposite(job: FileJob, match: BankMatch): Promise<readonly BookLine[]> {
+  const { firstDay, lastDay } = job.checked;
+  const days = { from: shiftDay(firstDay, -settlingDays), to: shiftDay(lastDay, settlingDays) };
+  const counterLegs = newRowsOf(match).flatMap(({ legs }) => legs.slice(1));
+  const found: (readonly BookLine[])[] = [];
+  for (const [account, legs] of Map.groupBy(counterLegs, (leg) => leg.account)) {
+    const amounts = new Set(legs.map(({ amount }) => amount));
+    const isWanted = ({ amount }: StatementLine): boolean => amounts.has(amount);
+    const { lines } = await readLines(job, { account, rows: [] }, { ...days, isWanted });
+    // An import of the counterpart's own export names that account first.
+    found.push(lines.filter(({ posting }) => posting.legs.length === 2 && posting.legs[0]?.account === account));
+  }
+  return found.flat();
 }
 
 /** An import posts two legs, with the account's own first, and with a derived reference or one of its counterparts. */

@@ -288,6 +288,31 @@ for (const [titles, id] of [
   });
 }
 
+test.serial("a transfer whose other side was imported with another counterpart is not posted twice", async (t) => {
+  const flags = [...bank, "--column", "counterpart=Kind"];
+  const fileOf = (day: string, kind: string) => `${balanced},Kind|@01,Tea,-1,999,Food|${day},Transfer,-200,799,${kind}`;
+  const bookWithSavings = async () => {
+    const book = await bookWith([opening]);
+    const savings = ["--account", "Savings", "--counterpart", "Unsorted", "--money-in", "positive"];
+    t.like(await book.load(`${ids}|s1x,@10,Transfer,200`, ...savings), { code: 0 });
+    return book;
+  };
+  const book = await bookWithSavings();
+  for (const day of ["@03", "@10", "@17"]) {
+    const { code, stderr } = await book.load(fileOf(day, "Savings"), ...flags);
+    t.is(code, 2, day);
+    t.regex(stderr, /line 3 .* may be "s1x" .* with the counterpart Unsorted/);
+  }
+  t.like(await book.load(fileOf("@10", "Unsorted"), ...flags), { code: 0 });
+  t.deepEqual([await book.balance(), await book.balance("Savings"), await book.balance("Unsorted")], [799, 200, 0]);
+
+  for (const [day, ...more] of [["@18"], ["@10", "--allow-similar"]]) {
+    const other = await bookWithSavings();
+    t.like(await other.load(fileOf(day, "Savings"), ...flags, ...more), { code: 0 }, day);
+    t.is(await other.balance("Savings"), 400);
+  }
+});
+
 test.serial("an older export that brings nothing does not advise an opening balance", async (t) => {
   const book = await bookWith([opening, morning, `${balanced}|@14,Shop,-6,990|@15,Tea,-1,989`]);
   const { code, stderr } = await book.load(morning, ...bank);
