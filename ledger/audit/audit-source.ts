@@ -12,6 +12,9 @@ import { checkWal, copyWal } from "../store/wal.ts";
 
 type AuditSource = { readonly db: Database; readonly close: () => void };
 
+/** The end of the refusal of a running node's store. */
+export const inUseText = "is in use: stop its node first";
+
 /**
  * Refuses a missing file or a damaged write-ahead log, and a running node's if it has to be stopped. Throws SQLite's error if the
  * file cannot be opened.
@@ -24,7 +27,7 @@ export function openForAudit(file: string, node: "running" | "stopped" = "runnin
   };
   try {
     const lock: Lock | "held" | undefined = existsSync(`${file}-lock`) ? lockFile(`${file}-lock`) : undefined;
-    if (lock === "held" && node === "stopped") return { ok: false, reason: `${file} is in use: stop its node first` };
+    if (lock === "held" && node === "stopped") return { ok: false, reason: `${file} ${inUseText}` };
     // A running node's write-ahead log changes all the time: let SQLite read one consistent state of it.
     if (lock === "held") return sourceOf(openDatabase(file, "read"), cleanUp);
     // No node may start while the file is read as immutable.

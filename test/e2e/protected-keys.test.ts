@@ -76,10 +76,13 @@ test.serial("a recovery keeps the keys of clients and admins encrypted, and warn
   t.timeout(120_000);
   const successor = join(temporaryFolder(t), "successor");
   await inCluster(t, 0, "backup", "node0", at("backup.sqlite"));
+  await cluster.end(0, "SIGTERM");
   const recover = ["recover", at("backup.sqlite"), "--genesis", at("genesis.json"), "--dir", successor, "-n", "1"];
   t.regex(await juno(t, 1, ...recover), /passphraseCommand ended .* absolute paths/);
   writeFileSync(join(successor, "passphrase"), read("passphrase"));
   t.regex(await juno(t, 0, ...recover), /the new nodes' keys are not encrypted/);
+  cluster.start(0, oneThread);
+  await cluster.leader();
   for (const name of ["client0", "admin0"]) {
     const [old, carried] = [at(`${name}/key.pem`), join(successor, name, "key.pem")];
     t.regex(readFileSync(carried, "utf8"), /BEGIN ENCRYPTED PRIVATE KEY/);

@@ -7,7 +7,7 @@ import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../gateway/replace-key.ts";
 import { startShop } from "../gateway/shop.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually, mostlyIdle } from "./cluster-processes.ts";
 
 const echo = "table seen : Principal => Nat\ncommand echo (who : Principal) =\n  put seen[who] = 1\n  who\n";
 const call = { module: "echo", command: "echo", args: { who: "@client4" } };
@@ -37,7 +37,7 @@ test.serial("a program that has computed since a stolen key was replaced pays th
 test.serial(
   "a rotation keeps a member's accounts and currency, also through a recovery, and a theft moves its name",
   async (t) => {
-    const { dir, open, startGateway } = await startShop(t);
+    const { dir, cluster, open, startGateway } = await startShop(t);
     const juno = async (...words: string[]) => {
       const { code, stdout, stderr } = await runJunoHere([...words, "--dir", dir]);
       t.is(code, 0, stderr);
@@ -66,7 +66,10 @@ test.serial(
     const [backup, successor] = [join(dir, "monday.sqlite"), join(dir, "successor")];
     await runJunoHere(["backup", "node0", backup, "--dir", dir]);
     const places = ["--genesis", join(dir, "genesis.json"), "--dir", successor, "--base-port", "0"];
+    await cluster.end(0, "SIGTERM");
     t.like(await runJunoHere(["recover", backup, "-n", "1", ...places]), { code: 0 });
+    cluster.start(0, mostlyIdle);
+    await cluster.leader();
     t.is((await runJunoHere(["contract", "who", "--client", "4", "--dir", successor])).stdout.trim(), who);
 
     const second = await replaceKey(dir);

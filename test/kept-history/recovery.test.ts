@@ -81,6 +81,9 @@ test.serial("a recovery from a backup keeps the later commands of a node or gate
   const { index } = await post(site, "2016-02-01");
   t.true(await hasAll(site));
   await stopGateway(site);
+  const early = await runJunoHere(["recover", backup, "--genesis", genesis, "--dir", join(site.root, "early")]);
+  t.is(early.code, 1);
+  t.regex(early.stderr, /node0.data.ledger.sqlite is in use: stop its node first/);
   await site.cluster.end(0, "SIGTERM");
   const reached = async (): Promise<number> =>
     Number(/continues after index (\d+)/.exec((await recover(site, backup, "--genesis", genesis)).stdout)?.[1]);

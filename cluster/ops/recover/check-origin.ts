@@ -46,7 +46,7 @@ export async function flawOfOrigin(options: Options): Promise<string | undefined
     using state = log && continueState({ ...options, log, folders, scratch });
     if (state === undefined && history !== undefined) return noStateText(history.source.file, log?.base ?? 0);
     if (state === undefined)
-      return `none of these ledgers has the entry at index ${origin.index} that the genesis names`;
+      return `none of these ledgers has the entry at index ${origin.index} that the genesis names; add the old cluster's other nodes with --origin`;
     const root = await state.write(join(scratch, "checkpoint"), configurationOf(successor));
     return sameBytes(root, origin.root)
       ? undefined

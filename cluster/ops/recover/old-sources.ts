@@ -1,5 +1,6 @@
 /** Opens all sources of a recovery, and finds the entries that they prove together. A damaged file contributes its sound parts. */
 import { basename, dirname } from "node:path";
+import { inUseText } from "../../../ledger/audit/audit-source.ts";
 import { type History, hashIn, readHistory } from "../../../ledger/backup/history-to-continue.ts";
 import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
 import { configurationOf } from "../../../wire/configuration.ts";
@@ -17,7 +18,7 @@ export type OldSources = {
 
 type Options = Trust & {
   readonly ledgers: readonly string[];
-  /** Archives, and the stores of nodes that were not named. One that cannot be used only causes a warning. */
+  /** Archives, and the stores of nodes that were not named. One that is damaged or of another cluster only causes a warning. */
   readonly archives: readonly string[];
   readonly onWarning?: (text: string) => void;
 };
@@ -49,6 +50,8 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
   for (const file of archives.filter((one) => !ledgers.includes(one))) {
     // A store's lock can cover answered commands whose commit certificate no disk has.
     const store = isStoreFile(file) ? openSurvivor(file, genesis, verify, "end") : undefined;
+    // A node that still runs could answer commands that the successor lacks.
+    if (store?.ok === false && store.reason.endsWith(inUseText)) throw new Error(store.reason);
     if (store?.ok) survivors.push(opened.adopt(store.value, ({ close }) => close()));
     const copy = store?.ok ? copyIn(store.value.db, store.value.file, options) : openCopy(file);
     if (copy === undefined) onWarning(`${file} is damaged or another cluster's; it is not used`);
