@@ -39,7 +39,7 @@ type Gateway = {
   readonly ask: (path: string, body?: unknown, key?: string) => ReturnType<typeof askAt>;
 };
 
-type Shop = {
+export type Shop = {
   readonly dir: string;
   readonly cluster: TestCluster;
   readonly open: (client: number) => Promise<Ledger>;

@@ -1,32 +1,22 @@
 /** The console in Chromium pays once for each intention, and shows no old figure as a current one. */
 import { existsSync } from "node:fs";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import { standardSource } from "../../../client/find-source.ts";
 import { postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import type { Body } from "../../../wire/types.ts";
 import { eventually } from "../../e2e/cluster-processes.ts";
 import { startShop } from "../shop.ts";
-import { executablePath, launchChromium } from "./launch-chromium.ts";
+import { executablePath } from "./launch-chromium.ts";
+import { openConsole } from "./open-console.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
 
-async function openConsole(t: ExecutionContext) {
-  const shop = await startShop(t);
-  const gateway = await shop.startGateway();
-  const browser = await launchChromium();
-  t.teardown(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(60_000);
-  page.on("pageerror", (error) => t.fail(String(error)));
-  return { ...shop, ...gateway, page, button: (name: string) => page.getByRole("button", { name, exact: true }) };
-}
-
 const isCommand = ({ $case }: Body): boolean => $case === "command" || $case === "commandBatch";
 
 run("a double click, a reload and a later repeat each pay as often as they say", async (t) => {
-  const { url, ask, proxy, page, button } = await openConsole(t);
+  const { url, ask, proxy, page, button } = await openConsole(t, await startShop(t));
   const paid = async (to: string) =>
     (await ask("/v1/query", { module: "shop", expression: `get paid["${to}"] or 0` })).value;
   const done = page.locator("form .said-good");
@@ -94,7 +84,7 @@ run("a double click, a reload and a later repeat each pay as often as they say",
 });
 
 run("Show and Enter read again, a failed search says so, and so does an old figure", async (t) => {
-  const { url, ask, owner, proxy, page, button } = await openConsole(t);
+  const { url, ask, owner, proxy, page, button } = await openConsole(t, await startShop(t));
   const source = standardSource("std/books")?.text ?? "";
   await owner.send(encodeContractCommand({ kind: "publish", path: "std/books", source }));
   const book = { keeper: owner.principal(), name: "trade" };

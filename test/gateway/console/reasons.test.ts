@@ -8,27 +8,22 @@ import type { Body } from "../../../wire/types.ts";
 import { runJunoHere } from "../../cli/juno-here.ts";
 import { askAt, tokenFor, writeConfig } from "../configured-gateway.ts";
 import { startShop } from "../shop.ts";
-import { executablePath, launchChromium } from "./launch-chromium.ts";
+import { executablePath } from "./launch-chromium.ts";
+import { openConsole } from "./open-console.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
 
-async function openConsole(t: ExecutionContext) {
+async function openWithFlood(t: ExecutionContext) {
   const shop = await startShop(t);
   writeConfig(join(shop.dir, "gateway"), join(shop.dir, "client1/config.toml"), "unsigned = true\nflood = true");
-  const gateway = await shop.startGateway();
-  const browser = await launchChromium();
-  t.teardown(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(60_000);
-  page.on("pageerror", (error) => t.fail(String(error)));
-  return { ...shop, ...gateway, page, button: (name: string) => page.getByRole("button", { name, exact: true }) };
+  return openConsole(t, shop);
 }
 
 const isCommand = ({ $case }: Body): boolean => $case === "command" || $case === "commandBatch";
 
 run("the demo's panels say what waits and what is missing, and the headline shows read-only mode", async (t) => {
-  const { url, dir, proxy, page, button } = await openConsole(t);
+  const { url, dir, proxy, page, button } = await openWithFlood(t);
   await page.goto(url);
   proxy.hold(isCommand);
   await button("Prepare Acct1 and Acct2").press("Enter");
@@ -63,7 +58,7 @@ run("the demo's panels say what waits and what is missing, and the headline show
 });
 
 run("a contract's forms name their signer, and its filter and its example accept what the page shows", async (t) => {
-  const { url, owner, page, button } = await openConsole(t);
+  const { url, owner, page, button } = await openWithFlood(t);
   const source = standardSource("std/money")?.text ?? "";
   await owner.send(encodeContractCommand({ kind: "publish", path: "std/money", source }));
   const u = { issuer: owner.principal(), code: "USD" };
@@ -92,7 +87,7 @@ run("a contract's forms name their signer, and its filter and its example accept
 });
 
 run("a stopped flood costs a token only the commands that were sent, and the headline says why it waits", async (t) => {
-  const { url, owner, proxy, gatewayConfig, page, button } = await openConsole(t);
+  const { url, owner, proxy, gatewayConfig, page, button } = await openWithFlood(t);
   await owner.sendAll(["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 9000000%1"]);
   const token = await tokenFor(gatewayConfig, "ann", "--scope", "read,demo", "--rate", "50");
   await page.goto(`${url}/#token=${token}`);
@@ -110,7 +105,7 @@ run("a stopped flood costs a token only the commands that were sent, and the hea
 });
 
 run("a token for deals that is revoked is called so, and gives way to the main token", async (t) => {
-  const { url, gatewayConfig, page, button } = await openConsole(t);
+  const { url, gatewayConfig, page, button } = await openWithFlood(t);
   const tokenOf = (name: string, ...flags: string[]) => tokenFor(gatewayConfig, name, "--scope", "read", ...flags);
   const open = async (token: string): Promise<void> => {
     await page.goto(`${url}/#token=${token}`);
