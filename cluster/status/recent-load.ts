@@ -1,4 +1,4 @@
-/** Turns a node's running totals into its load in the last seconds. Each status adds a sample, whoever has asked for it. */
+/** Turns a node's running totals into its load in the last seconds. Each request for the status adds a sample. */
 import type { Load } from "./bottleneck.ts";
 
 export type LoadSample = {

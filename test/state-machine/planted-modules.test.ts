@@ -21,7 +21,7 @@ const shop = (version: number, owner = "@bank", pin = ""): string =>
 const pinOf = ({ machine }: KeyedLedger): string => ` #"${machine.contracts.machine.names.get("shop")?.current}"`;
 const foreign = /^Error: the ledger has no record that you have published shop/;
 
-test("a path below std/ begins with the newest standard module, whoever signs; rules 6 accept the earlier ones", (t) => {
+test("a path below std/ begins with the newest standard module, with any signer; rules 6 accept the earlier ones", (t) => {
   const earlier = (["account-of-0.3", "books-of-0.4", "escrow-of-0.2", "note-of-0.3"] as const).map(released);
   for (const rules of [6, 7]) {
     const { send } = keyedLedger(rules);
