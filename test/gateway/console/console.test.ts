@@ -214,11 +214,16 @@ run("shows the actors of a chosen node, and their load during a flood", async (t
   const follower = await page.locator(".node-follower h3").first().innerText();
   await choice.selectOption({ label: follower });
   t.deepEqual(await panel.locator(".stages h3").allInnerTexts(), actorNames);
-  await panel.getByText(/^verify-\d+$/).waitFor();
+  await panel
+    .getByText(/^verify-\d+$/)
+    .first()
+    .waitFor();
   const applier = panel.getByRole("meter", { name: "applier busy" });
-  await applier.and(page.locator('[value="0"], [value^="0.00"]')).waitFor();
+  // A meter that has been at zero from the start has no such attribute, so this reads the property.
+  const isIdle = () => applier.evaluate((meter: { value: number }) => meter.value < 0.01);
+  await eventually("an idle applier", async () => (await isIdle()) || undefined);
   await page.getByRole("button", { name: "Flood 1,000,000" }).click();
-  await applier.and(page.locator(':not([value="0"], [value^="0.00"])')).waitFor();
+  await eventually("a busy applier", async () => !(await isIdle()) || undefined);
   await panel.getByText(/^Busiest thread: \S+ [1-9]\d+%\. Fullest mailbox: /).waitFor();
   await page.getByRole("button", { name: "Stop the flood" }).click();
   t.is(await choice.locator(":checked").innerText(), follower);
