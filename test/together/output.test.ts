@@ -48,7 +48,7 @@ test("a run shows failures with their logs, skips and the counts, but no test th
   t.notRegex(text, /✔|a log|three lines/);
 });
 
-test("CI gives the minutes of each step, repeats the failures, and counts the tests", async (t) => {
+test("CI gives the minutes of each step, repeats the failures with their reasons, and counts the tests", async (t) => {
   const good = await project(t, passing)(".ci/run", "quick");
   t.deepEqual([good.code, good.lines.at(-1)], [0, "2 passed, 0 failed"]);
   const steps = good.lines.slice(-6, -1).map((line) => /^ +\d+:\d\d {2}(.*)/.exec(line)?.[1]);
@@ -62,6 +62,8 @@ test("CI gives the minutes of each step, repeats the failures, and counts the te
   const bad = await project(t, failing)(".ci/run", "quick");
   t.deepEqual([bad.code, bad.lines.at(-2)], [1, "2 passed, 1 failed"]);
   t.regex(bad.lines.at(-3) ?? "", /✘ \[fail\]: third/);
+  const afterTimes = bad.lines.slice(bad.lines.findLastIndex((line) => line.includes("seconds processor")));
+  t.regex(afterTimes.join("\n"), /The run took .*a hint.*Difference.*minutes {2}step/s);
 });
 
 test("a failed run ends with a command that repeats only the failed files, under the same conditions", async (t) => {
