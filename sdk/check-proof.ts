@@ -26,7 +26,7 @@ import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../wire/types.ts";
 import { encodeVote } from "../wire/vote-codec.ts";
 import type { GenesisFile } from "./genesis.ts";
-import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
+import { inForceAt, keysOf, type Members, membersByProofs, membersOf } from "./members.ts";
 import { type Trust, trustOf, underText } from "./trust.ts";
 import { isSigned } from "./verify.ts";
 
@@ -52,6 +52,9 @@ export type Proof = {
   readonly changes?: readonly string[];
 };
 
+/** A receipt has the changes of the members next to its proof. */
+type ProofInReceipt = Pick<Proof, "changes"> & { readonly proof: Proof; readonly proofs?: readonly string[] };
+
 /** The entry that the signatures prove. */
 export type Proven = {
   readonly index: number;
@@ -69,12 +72,17 @@ export type Proven = {
 };
 
 /**
- * Checks a proof against the genesis, which has to be yours: one from the same gateway proves nothing. Add your newest
- * configuration by `withConfiguration`. With the `called` module's interface, a call's arguments have names and values. Never throws.
+ * Checks a proof, or that of a receipt, against the genesis, which has to be yours: one from the same gateway proves nothing. Add your
+ * newest configuration by `withConfiguration`. With the `called` module's interface, a call's arguments have names and values. Never throws.
  */
-export function checkProof(genesis: GenesisFile, proof: Proof, called?: ModuleInterface): Checked<Proven> {
+export function checkProof(
+  genesis: GenesisFile,
+  given: Proof | ProofInReceipt,
+  called?: ModuleInterface,
+): Checked<Proven> {
   try {
-    const members = membersOf(genesis, proof.changes);
+    const { proof, proofs } = "proof" in given ? given : { proof: given };
+    const members = proofs === undefined ? membersOf(genesis, given.changes) : membersByProofs(genesis, proofs);
     return members.ok ? checkProofUnder(members.value, proof, called) : members;
   } catch {
     return refuse("malformed proof");
@@ -101,7 +109,7 @@ const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 
 function check(
   members: Members,
-  { index, signed, prevHash, terms, leaves, certificate }: Proof,
+  { index, signed, prevHash, terms, leaves, certificate, configuration = 0 }: Proof,
   called: ModuleInterface | undefined,
 ): Checked<Proven> {
   const envelope = base64.decode(signed);
@@ -120,6 +128,11 @@ function check(
   const inForce = inForceAt(members, certificate.index);
   if (inForce === undefined) return refuse("the entry is before the cluster's beginning");
   const signers = signersOf(inForce, certificate);
+  // Nobody has signed `configuration`, so it only chooses the reason.
+  if (!signers.ok && configuration > inForce.origin.index)
+    return refuse(
+      "the changes that lead to its signers are missing: check a whole receipt, or the answer of ledger.proof",
+    );
   if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
   const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);

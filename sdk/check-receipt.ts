@@ -89,7 +89,9 @@ export function checkReceipt(
     if (!members.ok) return members;
     if (receipt.version === 2)
       return "proof" in receipt
-        ? refuse("it does not show the command's result; checkProof checks its proof that the entry is in the log")
+        ? refuse(
+            "it does not show the command's result; checkProof(genesis, receipt) checks that the entry is in the log",
+          )
         : pastResultOf(members.value, receipt, called);
     const agreed = agreementOf(members.value, receipt.answers);
     if (!agreed.ok) return agreed;

@@ -6,10 +6,10 @@ import test from "ava";
 import { timeAgeMsMax } from "../../actors/applier/statements.ts";
 import { connect } from "../../client/index.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
-import { checkReceipt, type Entry, openLedger } from "../../sdk/index.ts";
+import { checkProof, checkReceipt, type Entry, openLedger } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { accepted } from "../cluster/reason-of.ts";
+import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const cluster = await makeCluster(4, 2, 1);
@@ -67,9 +67,12 @@ test.serial("each command of a batch gets a time and a receipt, and then the clu
     await new Promise((resolve) => setTimeout(resolve, 1_200));
     return (await cluster.agreement()).commitIndex === commitIndex ? commitIndex : undefined;
   };
-  await t.throwsAsync(check(await eventually("a quiet log", isQuiet)), {
-    message: /does not show the command's result/,
-  });
+  const index = await eventually("a quiet log", isQuiet);
+  const receipt = await ledger.receipt(index);
+  // Each check gets a genesis of its own, since one that is used again remembers the changes of the members.
+  t.regex(reasonOf(checkReceipt(await ledger.genesis(), receipt)), /does not show the command's result/);
+  t.like(accepted(checkProof(await ledger.genesis(), receipt)), { index });
+  t.regex(reasonOf(checkProof(await ledger.genesis(), receipt.proof)), /changes that lead to its signers are missing/);
 });
 
 test.serial("`now` is fresh at the first call, and since and until select by time", async (t) => {

@@ -8,7 +8,7 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
-import { checkReceipt } from "../../sdk/index.ts";
+import { checkProof, checkReceipt } from "../../sdk/index.ts";
 import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import {
@@ -162,6 +162,8 @@ test.serial("archives and backups fill a running gateway's gap, and serve an aud
     (proofs) => checkReceipt(JSON.parse(readFileSync(genesis, "utf8")), { ...receipt, proofs }).ok,
   );
   t.deepEqual(verdicts, [true, false, false]);
+  const proof = await (await fetch(`${url}/v1/entries/${receipt.index}/proof`)).json();
+  t.like(checkProof(JSON.parse(readFileSync(genesis, "utf8")), { proof, proofs: receipt.proofs }), { ok: true });
   auditor.kill();
   t.deepEqual(await exited, [0, null]);
 });

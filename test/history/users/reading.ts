@@ -44,7 +44,7 @@ export function readingActivities(user: User): Record<string, Activity> {
         const receipt = await balanced.receipt(index);
         const checked =
           "proof" in receipt
-            ? checkProof(user.genesis, receipt.proof, user.bank)
+            ? checkProof(user.genesis, receipt, user.bank)
             : checkReceipt(user.genesis, receipt, user.bank);
         if (!checked.ok)
           record({ kind: "defect", via: "balancer", text: `the receipt of ${index} is refused: ${checked.reason}` });
