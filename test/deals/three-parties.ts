@@ -149,3 +149,12 @@ export function filesWith(folder: string, text: string): string[] {
     }
   });
 }
+
+/** A step is answered within a second, even if the partner lacks it yet. Until the partner has it, its number is no `after` there. */
+export async function untilStep(party: Organisation, deal: string, step: number): Promise<void> {
+  const lastStep = async () => (await (await party.ledger().deals.get(deal)).state()).steps;
+  await eventually(
+    `step ${step} at ${party.name}`,
+    async () => (await lastStep().catch(() => -1)) >= step || undefined,
+  );
+}

@@ -86,7 +86,7 @@ export function clusterOf(layout: ClusterLayout): TestCluster {
     processes,
     start: (node, more = {}, entry = junoEntry) => start(state, node, more, entry),
     end: (node, signal) => end(state, node, signal),
-    status: (node) => status(state, node),
+    status: (node) => status(state, node, 20_000),
     leader: () => eventually("a leader", () => leader(state)),
     agreement: () =>
       eventually("agreement of all nodes", () => agreement(state)).catch((error) => explain(state, error)),
@@ -136,9 +136,9 @@ async function end({ processes }: State, node: number, signal: NodeJS.Signals): 
   return running.exited;
 }
 
-async function status({ layout }: State, node: number): Promise<NodeStatus | undefined> {
+async function status({ layout }: State, node: number, withinMs: number): Promise<NodeStatus | undefined> {
   const folder = layout.nodes[node]?.dir ?? "";
-  const result = await readStatus(join(folder, "data"), 2_000);
+  const result = await readStatus(join(folder, "data"), withinMs);
   return result.ok && result.value.starting === undefined ? result.value : undefined;
 }
 
@@ -146,7 +146,7 @@ async function status({ layout }: State, node: number): Promise<NodeStatus | und
 async function statuses(state: State): Promise<NodeStatus[]> {
   const found: NodeStatus[] = [];
   for (const node of state.processes.flatMap((one, node) => (one === undefined ? [] : [node])).reverse()) {
-    const one = await status(state, node);
+    const one = await status(state, node, 2_000);
     if (one === undefined) return [];
     found.unshift(one);
   }

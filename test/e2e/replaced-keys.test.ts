@@ -139,13 +139,15 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
   t.like(await ask("/v1/query", query), { value: former });
 
   const speak = proxy.silence();
+  // This comes first, since the gateway refuses all reads once it has noticed the silence.
+  await sleep(promisedMs);
+  t.like(await ask("/v1/query", { module: "echo", expression: '"@client4"' }), { status: 200, value: "@client4" });
   const key = await replaceKey(dir);
   await sleep(promisedMs);
-  const [refusedCall, refusedQuery, staleQuery, unnamed, rows, members, opening, owning] = await Promise.all([
+  const [refusedCall, refusedQuery, staleQuery, rows, members, opening, owning] = await Promise.all([
     ask("/v1/commands?wait=0", { call }),
     ask("/v1/query", query),
     ask("/v1/query?stale=1", query),
-    ask("/v1/query", { module: "echo", expression: '"@client4"' }),
     ask(`/v1/tables/echo.seen?key=${encodeURIComponent('["@client4"]')}`),
     ask("/v1/members"),
     books("open", "other", "--currency", "USD", "--keeper", "client0,client4", "--via-gateway", "--timeout", "1"),
@@ -154,7 +156,6 @@ test.serial("a gateway whose links are open but silent uses no replaced key", as
   t.like(refusedCall, { status: 503, code: "no-quorum", effect: "never" });
   t.like(staleQuery, { status: 200, value: former });
   t.regex(staleQuery.headers.get("Juno-Warnings"), /^\["the gateway [^"]* out of date"/);
-  t.like(unnamed, { status: 200, value: "@client4" });
   for (const read of [refusedQuery, rows, members]) t.like(read, { status: 503, code: "behind" });
   for (const verb of [opening, owning]) {
     t.is(verb.code, 4, verb.stderr);

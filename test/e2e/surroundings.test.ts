@@ -114,11 +114,11 @@ onLinux("strangers cannot use up the files of a node or a gateway, and signals e
   for (const { child } of services) for (const signal of ["SIGUSR1", "SIGUSR2"]) child.kill(signal);
   const [, url] = /"url":"(.*?)"/.exec(services[1].output) ?? [];
   await using ledger = ledgerOf(await cluster.client());
-  await ledger.send("add");
+  const { index } = await ledger.send("add");
   const { listen } = must(readNodeConfig(config, {}, {}));
   await strangersAt(t, listen.peers, listen.clients, url);
   t.is((await ledger.query("application", "count")).text, "1");
-  t.is((await openLedger(url).query("application", "count")).text, "1");
+  t.is((await openLedger(url).query("application", "count", { atLeast: index })).text, "1");
   for (const { child, output } of services) {
     t.is(child.exitCode ?? child.signalCode, null);
     t.notRegex(output, /Debugger|EMFILE/);

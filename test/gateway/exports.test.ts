@@ -16,6 +16,7 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
 import { askAt } from "./configured-gateway.ts";
+import { untilEntry } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -35,7 +36,7 @@ test.after.always(async () => {
 async function send(command: Parameters<typeof client.sendAll>[0][number]): Promise<number> {
   const [result] = await client.sendAll([command]);
   if (!result?.ok) throw new Error(result?.text);
-  while (!(await fetch(`${running.url}/v1/modules?atLeast=${result.index}`)).ok);
+  await untilEntry(running.url, result.index);
   return result.index;
 }
 

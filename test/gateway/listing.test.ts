@@ -14,6 +14,7 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { untilEntry } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -62,8 +63,10 @@ async function withOnePage(t: ExecutionContext, onLaterPage: (fail: () => void, 
 }
 
 test.serial("a filter lists exactly the entries that have its event, table or module", async (t) => {
-  for (const [path, source] of Object.entries(sources))
-    await client.send(encodeContractCommand({ kind: "publish", path, source }));
+  for (const [path, source] of Object.entries(sources)) {
+    const { index } = await client.send(encodeContractCommand({ kind: "publish", path, source }));
+    await untilEntry(gateway.url, index);
+  }
   const { value } = await ledger.send(say("permits.Revoked { n = 1 }\nand 5 more permits.held[1]"));
   t.truthy(value);
   const { hash } = (await (await fetch(`${gateway.url}/v1/modules/permits`)).json()).interface;

@@ -5,6 +5,7 @@ import test from "ava";
 import { gatewayOf, juno } from "../e2e/application-cluster.ts";
 import { mostlyIdle } from "../e2e/cluster-processes.ts";
 import { watchedCluster } from "../monitoring/watched-cluster.ts";
+import { untilEntry } from "./until-entry.ts";
 
 test("no verb shows another cluster's ledger as that of its folder", async (t) => {
   const running = await watchedCluster(t, 1);
@@ -12,6 +13,7 @@ test("no verb shows another cluster's ledger as that of its folder", async (t) =
   running.start(0, mostlyIdle);
   const url = await gatewayOf(t, running);
   await juno(t, 0, running.layout.dir, "send", "CreateAccount Acct1");
+  await untilEntry(url, (await running.agreement()).commitIndex);
   writeFileSync(file, readFileSync(file, "utf8").replace(/^listen = .*$/m, `listen = "${url}"`));
 
   const verbs = [

@@ -12,6 +12,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { bankOf } from "./bank.ts";
+import { untilEntry } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 3, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -75,7 +76,8 @@ test.serial("a right program compiles, and one with a misspelt command or argume
 
 test.serial("both clients send its calls, singly and in batches, each as its own principal", async (t) => {
   const source = readFileSync(moduleFile, "utf8");
-  await client.send(encodeContractCommand({ kind: "publish", path: "scores", source }));
+  const { index } = await client.send(encodeContractCommand({ kind: "publish", path: "scores", source }));
+  await untilEntry(gateway.url, index);
   const { direct, overHttp } = await import(at("program.mts"));
   const { scores } = await import(at("scores.mts"));
   const both = [{ ok: true }, { ok: true }];

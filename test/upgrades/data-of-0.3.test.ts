@@ -9,6 +9,7 @@ import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { untilEntry } from "../gateway/until-entry.ts";
 import { checkReplay } from "./check-replay.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
@@ -120,6 +121,7 @@ test.serial("nodes, gateway and mirror continue from its files", async (t) => {
 
   const offer = 'offer(@client0, "Coffee", 2)';
   await juno(t, 0, "contract", "call", at("shop.hop"), offer);
+  await untilEntry(url, (await cluster.agreement()).commitIndex);
 
   const page1 = await (await fetch(`${url}/v1/entries?from=1&limit=${keyedIndex}&text=1&typed=1`)).json();
   t.like(Object(page1).entries, entries.slice(0, keyedIndex));

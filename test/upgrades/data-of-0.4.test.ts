@@ -8,6 +8,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
+import { untilEntry } from "../gateway/until-entry.ts";
 import { checkReplay } from "./check-replay.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
@@ -113,6 +114,7 @@ test.serial(
       await asParty(t, "east", "call", deal, 'buy("rice", @east, 1)', "--after", "3", "--expect", limit),
       /paid +800 "USD"/,
     );
+    await untilEntry(north, (await cluster.agreement()).commitIndex);
     await checkBooks(t);
 
     await stdoutOf(t, "mirror", at("mirror.sqlite"), "--gateway", north, "--once");

@@ -8,7 +8,7 @@ cover("storage");
 const config = "--config juno-data/gateway/config.toml";
 const audited = /[\da-f]{64}/;
 
-given("two running nodes of four", "juno init -n 4", () => Promise.all(["node1", "node3"].map(startNode)));
+given("three running nodes of four", "juno init -n 4", () => Promise.all(["node1", "node2", "node3"].map(startNode)));
 example("juno start --config juno-data/node0/config.toml", /listening/, { keepsRunning: true });
 example(`juno gateway run ${config}`, /listening/, { keepsRunning: true });
 given("a command in the log", () => untilGateway(reader), "juno send 'CreateAccount Acct1'");
