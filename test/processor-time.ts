@@ -1,4 +1,6 @@
 /** Bounds on processor time that hold on slow and loaded machines too. */
+import { setFlagsFromString } from "node:v8";
+import { runInThisContext } from "node:vm";
 import type { ExecutionContext } from "ava";
 
 /** The yardstick's time on a quiet 2 GHz Xeon, for which the tests' bounds are written. */
@@ -23,7 +25,19 @@ export function threadMicros(): number {
 
 /** The median of an odd number of measurements. All of them are taken, whatever the first ones show. */
 export function medianOf(count: number, measure: () => number): number {
-  return median(Array.from({ length: count }, measure));
+  const measureCompiled = (): number => {
+    finishCompiling();
+    return measure();
+  };
+  return median(Array.from({ length: count }, measureCompiled));
+}
+
+/** Waits for V8's compiler threads. A loaded machine starves them, and hot code stays several times slower meanwhile. */
+function finishCompiling(): void {
+  setFlagsFromString("--allow-natives-syntax");
+  runInThisContext("%FinalizeOptimization()");
+  // With other flags, Node's compile cache would not fit.
+  setFlagsFromString("--no-allow-natives-syntax");
 }
 
 export function median(values: readonly number[]): number {

@@ -45,9 +45,15 @@ function factorOf(host: Host, entry: Sent, fill: Sent | undefined): number {
     });
     return ms / Math.max(transferGas, host.machine.lastGas());
   };
-  // A short call is repeated until the platform has compiled its code.
-  for (let gas = 0; gas < 100_000; gas += Math.max(transferGas, host.machine.lastGas())) msPerGas();
-  return medianOf(measurementCount, msPerGas) / medianOf(3, transferMsPerGas);
+  // A call is repeated like the transfers, so that both have warm caches and their share of garbage collection.
+  const repeated = (): number => {
+    const samples: number[] = [];
+    for (let gas = 0; gas < 60_000; gas += Math.max(transferGas, host.machine.lastGas())) samples.push(msPerGas());
+    return samples.reduce((sum, one) => sum + one) / samples.length;
+  };
+  repeated();
+  // The two take turns, since the processor's speed changes within a second.
+  return medianOf(measurementCount, () => repeated() / transferMsPerGas());
 }
 
 const found: { readonly factor: number; readonly what: string }[] = [];
