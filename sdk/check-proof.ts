@@ -25,6 +25,7 @@ import { plural } from "../wire/plural.ts";
 import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../wire/types.ts";
 import { encodeVote } from "../wire/vote-codec.ts";
+import type { EntryReceipt } from "./check-receipt.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { inForceAt, keysOf, type Members, membersByProofs, membersOf } from "./members.ts";
 import { type Trust, trustOf, underText } from "./trust.ts";
@@ -52,9 +53,6 @@ export type Proof = {
   readonly changes?: readonly string[];
 };
 
-/** A receipt has the changes of the members next to its proof. */
-type ProofInReceipt = Pick<Proof, "changes"> & { readonly proof: Proof; readonly proofs?: readonly string[] };
-
 /** The entry that the signatures prove. */
 export type Proven = {
   readonly index: number;
@@ -72,21 +70,30 @@ export type Proven = {
 };
 
 /**
- * Checks a proof, or that of a receipt, against the genesis, which has to be yours: one from the same gateway proves nothing. Add your
- * newest configuration by `withConfiguration`. With the `called` module's interface, a call's arguments have names and values. Never throws.
+ * Checks a proof, or a receipt that has only a proof, against the genesis. That has to be yours: one from the same gateway proves nothing.
+ * Add your newest configuration by `withConfiguration`. With the `called` module's interface, a call's arguments have names and values.
+ * Never throws.
  */
 export function checkProof(
   genesis: GenesisFile,
-  given: Proof | ProofInReceipt,
+  given: Proof | EntryReceipt,
   called?: ModuleInterface,
 ): Checked<Proven> {
   try {
-    const { proof, proofs } = "proof" in given ? given : { proof: given };
-    const members = proofs === undefined ? membersOf(genesis, given.changes) : membersByProofs(genesis, proofs);
-    return members.ok ? checkProofUnder(members.value, proof, called) : members;
+    const read = "version" in given ? proofIn(given) : { proof: given };
+    if (read === undefined) return refuse("not a receipt with only a proof; checkReceipt checks one with a result");
+    const members =
+      read.proofs === undefined ? membersOf(genesis, given.changes) : membersByProofs(genesis, read.proofs);
+    return members.ok ? checkProofUnder(members.value, read.proof, called) : members;
   } catch {
     return refuse("malformed proof");
   }
+}
+
+/** Undefined if the receipt has further fields, which the caller could take for checked ones. */
+function proofIn(receipt: EntryReceipt): (Pick<EntryReceipt, "proofs"> & { readonly proof: Proof }) | undefined {
+  const isAlone = Object.keys(receipt).every((key) => ["version", "proof", "changes", "proofs"].includes(key));
+  return isAlone && "proof" in receipt ? receipt : undefined;
 }
 
 /** The same for members that are known already. */
@@ -130,9 +137,7 @@ function check(
   const signers = signersOf(inForce, certificate);
   // Nobody has signed `configuration`, so it only chooses the reason.
   if (!signers.ok && configuration > inForce.origin.index)
-    return refuse(
-      "the changes that lead to its signers are missing: check a whole receipt, or the answer of ledger.proof",
-    );
+    return refuse(`${signers.reason}, or the changes of the members are missing: pass a whole receipt, not its proof`);
   if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
   const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);

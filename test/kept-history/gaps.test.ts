@@ -163,7 +163,9 @@ test.serial("archives and backups fill a running gateway's gap, and serve an aud
   );
   t.deepEqual(verdicts, [true, false, false]);
   const proof = await (await fetch(`${url}/v1/entries/${receipt.index}/proof`)).json();
-  t.like(checkProof(JSON.parse(readFileSync(genesis, "utf8")), { proof, proofs: receipt.proofs }), { ok: true });
+  t.like(checkProof(JSON.parse(readFileSync(genesis, "utf8")), { version: 2, proof, proofs: receipt.proofs }), {
+    ok: true,
+  });
   auditor.kill();
   t.deepEqual(await exited, [0, null]);
 });
