@@ -69,74 +69,72 @@ test.serial("the trace shows a command as Architecture lists it, and has nothing
   }
 });
 
+test.serial("status and metrics show the load of a flood, and forget it", async (t) => {
+  const cluster = await oneNode(t);
+  const { dir } = cluster.layout;
+  const node = cluster.start(0, { JUNO_THREADS_LAYOUT: "spread", JUNO_LOG_LEVEL: "debug" });
+  await cluster.agreement();
+  const client = await cluster.client();
+  t.teardown(() => client.close());
+  const stop = new AbortController();
+  const flood = runFlood(client, { batched: true, count: 1_000_000 }, stop.signal, () => undefined).catch(
+    () => undefined,
+  );
+  const verifierShare = (threads = {}): number =>
+    Number(Object.entries(threads).find(([name]) => name.startsWith("verify-"))?.[1]);
+  const busy = await eventually("a busy verifier and applier", async () => {
+    const status = await cluster.status(0);
+    const isBusy = verifierShare(status?.load?.threads) > 0 && Number(status?.load?.actors.applier?.busy) > 0.01;
+    return isBusy ? status : undefined;
+  });
+  const { stdout } = await runJunoHere(["status", "--dir", dir, "--timeout", "60"]);
+  stop.abort();
+  await flood;
+  t.regex(stdout, /BUSIEST THREAD +FULLEST MAILBOX\nnode0 .* [a-z][\w-]+ \d+% +([a-z][a-z -]+ [1-9]\d*|0)%$/m);
+  t.deepEqual(Object.keys(busy.load?.actors ?? {}), actorNames);
+  t.deepEqual(Object.keys(busy.load?.mailboxes ?? {}), Object.keys(busy.mailboxes));
+  t.true(verifierShare(busy.threadsCpuMs) > 0);
+  const metrics = metricsText(busy, { version: "1", cluster: "a" });
+  t.regex(metrics, /^juno_thread_busy_seconds_total\{thread="verify-\d+"\} /m);
+  t.true(metrics.includes(`juno_thread_busy_ratio{thread="applier"} ${busy.load?.threads.applier}\n`));
+  t.true(metrics.includes(`juno_actor_busy_ratio{actor="log",thread="log"} ${busy.load?.actors.log?.busy}\n`));
+  t.true(metrics.includes(`juno_mailbox_fill_ratio{mailbox="applier"} ${busy.load?.mailboxes.applier}\n`));
+  await eventually(
+    "an idle verifier",
+    async () => verifierShare((await cluster.status(0))?.load?.threads) === 0 || undefined,
+  );
+
+  await cluster.end(0, "SIGTERM");
+  t.deepEqual(mailLines(node), []);
+});
+
 test.serial(
-  "status and metrics show the load of a flood and forget it, and Node's tools name each thread",
+  "Node's tools name each thread, and --cpu-prof writes each actor's profile after a slow stop",
   async (t) => {
     const cluster = await oneNode(t);
     const { dir } = cluster.layout;
     const events = join(dir, "events.json");
-    const tools = `--trace-event-categories node.bootstrap --trace-event-file-pattern ${events}`;
-    const node = cluster.start(0, { JUNO_THREADS_LAYOUT: "spread", JUNO_LOG_LEVEL: "debug", NODE_OPTIONS: tools });
+    const slowStop = join(dir, "slow-stop.cjs");
+    writeFileSync(slowStop, 'process.on("SIGTERM", () => setTimeout(() => undefined, 3000));');
+    const tools = [
+      `--require ${slowStop} --cpu-prof --cpu-prof-dir ${dir} --cpu-prof-interval 20000`,
+      `--trace-event-categories node.bootstrap --trace-event-file-pattern ${events}`,
+    ];
+    cluster.start(0, { JUNO_THREADS_LAYOUT: "spread", NODE_OPTIONS: tools.join(" ") });
     await cluster.agreement();
-    const client = await cluster.client();
-    t.teardown(() => client.close());
-    const stop = new AbortController();
-    const flood = runFlood(client, { batched: true, count: 1_000_000 }, stop.signal, () => undefined).catch(
-      () => undefined,
-    );
-    const verifierShare = (threads = {}): number =>
-      Number(Object.entries(threads).find(([name]) => name.startsWith("verify-"))?.[1]);
-    const busy = await eventually("a busy verifier and applier", async () => {
-      const status = await cluster.status(0);
-      const isBusy = verifierShare(status?.load?.threads) > 0 && Number(status?.load?.actors.applier?.busy) > 0.01;
-      return isBusy ? status : undefined;
-    });
-    const { stdout } = await runJunoHere(["status", "--dir", dir, "--timeout", "60"]);
-    stop.abort();
-    await flood;
-    t.regex(stdout, /BUSIEST THREAD +FULLEST MAILBOX\nnode0 .* [a-z][\w-]+ \d+% +([a-z][a-z -]+ [1-9]\d*|0)%$/m);
-    t.deepEqual(Object.keys(busy.load?.actors ?? {}), actorNames);
-    t.deepEqual(Object.keys(busy.load?.mailboxes ?? {}), Object.keys(busy.mailboxes));
-    t.true(verifierShare(busy.threadsCpuMs) > 0);
-    const metrics = metricsText(busy, { version: "1", cluster: "a" });
-    t.regex(metrics, /^juno_thread_busy_seconds_total\{thread="verify-\d+"\} /m);
-    t.true(metrics.includes(`juno_thread_busy_ratio{thread="applier"} ${busy.load?.threads.applier}\n`));
-    t.true(metrics.includes(`juno_actor_busy_ratio{actor="log",thread="log"} ${busy.load?.actors.log?.busy}\n`));
-    t.true(metrics.includes(`juno_mailbox_fill_ratio{mailbox="applier"} ${busy.load?.mailboxes.applier}\n`));
-    await eventually(
-      "an idle verifier",
-      async () => verifierShare((await cluster.status(0))?.load?.threads) === 0 || undefined,
-    );
-
-    await cluster.end(0, "SIGTERM");
-    t.deepEqual(mailLines(node), []);
-    const workers = new Set(readFileSync(events, "utf8").match(/(?<=\[worker \d+\])[^"]*/g));
+    t.is(await cluster.end(0, "SIGTERM"), 0);
+    const profiled = readdirSync(dir).map((name) => /^CPU(?:\.\d+){3}\.(\d+)\.\d+\.cpuprofile$/.exec(name)?.[1]);
+    t.true(profiled.includes("0"), "the main thread");
+    const named = readFileSync(events, "utf8");
+    const workers = new Set(named.match(/(?<=\[worker \d+\])[^"]*/g));
     for (const name of [...actorNames, "clients", "verify"]) t.true(workers.has(` node0/${name}`), name);
     t.deepEqual(
       [...workers].filter((name) => !name.startsWith(" node0/")),
       [],
     );
+    for (const name of actorNames) {
+      const worker = new RegExp(`\\[worker (\\d+)\\] node0/${name}"`).exec(named)?.[1];
+      t.true(worker !== undefined && profiled.includes(worker), name);
+    }
   },
 );
-
-test.serial("--cpu-prof writes each actor's profile under its worker's number, also after a slow stop", async (t) => {
-  const cluster = await oneNode(t);
-  const { dir } = cluster.layout;
-  const events = join(dir, "events.json");
-  const slowStop = join(dir, "slow-stop.cjs");
-  writeFileSync(slowStop, 'process.on("SIGTERM", () => setTimeout(() => undefined, 3000));');
-  const tools = [
-    `--require ${slowStop} --cpu-prof --cpu-prof-dir ${dir} --cpu-prof-interval 20000`,
-    `--trace-event-categories node.bootstrap --trace-event-file-pattern ${events}`,
-  ];
-  cluster.start(0, { JUNO_THREADS_LAYOUT: "spread", NODE_OPTIONS: tools.join(" ") });
-  await cluster.agreement();
-  t.is(await cluster.end(0, "SIGTERM"), 0);
-  const profiled = readdirSync(dir).map((name) => /^CPU(?:\.\d+){3}\.(\d+)\.\d+\.cpuprofile$/.exec(name)?.[1]);
-  t.true(profiled.includes("0"), "the main thread");
-  const named = readFileSync(events, "utf8");
-  for (const name of actorNames) {
-    const worker = new RegExp(`\\[worker (\\d+)\\] node0/${name}"`).exec(named)?.[1];
-    t.true(worker !== undefined && profiled.includes(worker), name);
-  }
-});

@@ -141,6 +141,7 @@ test.serial(
     // The next answer shows the gateway how far the log goes.
     proxy.hold(after(next));
     await until(503, "/readyz");
+    await eventually("the log's end", async () => (await ask("/v1/cluster")).gateway.commitIndex >= last || undefined);
 
     const valid: readonly (readonly [string, unknown?])[] = [
       ["/v1/commands?wait=60", callOf("late")],

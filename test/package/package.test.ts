@@ -32,7 +32,7 @@ import { executablePath, launchChromium } from "../gateway/console/launch-chromi
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { dismiss } from "../pages/reader.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
-import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
+import { blocksOf, follow, type Reader, run, stopAll } from "./follow-page.ts";
 import { installPackage, linkPackage } from "./installed-package.ts";
 
 const execute = promisify(execFile);
@@ -345,8 +345,19 @@ test.serial("walks through a private deal", async (t) => {
   t.teardown(async () => void (await stopAll(trader)));
   // The shop's cluster has std/money already.
   const headings = ["Two gateways", "A deal", "Disclosure", "Erasure", "From a program"];
-  const steps = headings.flatMap((heading) => blocksOf(page, "console", heading));
-  await follow(t, trader, steps, () => answers(`http://127.0.0.1:${ports[0]}/readyz`));
+  const text = headings.flatMap((heading) => blocksOf(page, "console", heading)).join("");
+  // A step is answered within a second, even if the partner lacks it yet.
+  const [offering, buying, rest] = text.split(/^(?=\$ npx juno deal (?:get .*|show \$\(cat deal\.id\))$)/m);
+  const untilShown = (step: number, flags: string) =>
+    eventually(`step ${step} at the partner`, async () => {
+      const shown = await run(trader, `npx juno deal show $(cat deal.id) ${flags}`).catch(String);
+      return shown.includes(`last step ${step}`) || undefined;
+    });
+  await follow(t, trader, [offering], () => answers(`http://127.0.0.1:${ports[0]}/readyz`));
+  await untilShown(1, "--config east.toml");
+  await follow(t, trader, [buying]);
+  await untilShown(2, "");
+  await follow(t, trader, [rest]);
   t.is(readFileSync(join(reader.folder, "shown/1.1-terms.txt"), "utf8"), "Delivery within ten days.\n");
   t.is(readFileSync(join(reader.folder, "received.txt"), "utf8"), "Delivery within ten days.\n");
   const right = readFileSync(join(reader.folder, "sell.ts"), "utf8");

@@ -96,7 +96,8 @@ export async function startDeal({
   const id = await old.juno("deal", "open", contract, "--with", "east", "--config", north.config);
   const dealAt = ({ url }: Party, client: string) =>
     old.sdk.openLedger(url, { token: readFileSync(at(`${client}/deals/token`), "utf8").trim() }).deals.get(id);
-  const [seller, buyer] = [await dealAt(north, "client3"), await dealAt(east, "client1")];
+  const seller = await dealAt(north, "client3");
+  const buyer = await eventually("the deal at East", () => dealAt(east, "client1").catch(() => undefined));
   const attach = [{ name: "terms.txt", content: "Delivery within ten days." }];
   const offer = (after: number) =>
     seller.send({ command: 'offer("tea", Order(@east, @north, Unit(@east, "USD"), 8))' }, { attach, after });
