@@ -10,6 +10,9 @@ import type { NodeSetup } from "../threads/boot.ts";
 import { startLeftNode } from "./left-node.ts";
 import { isAbortedStart, type NodeEvents, type RunningNode, startNode } from "./start-node.ts";
 
+/** How long a restart waits for actors that share their thread. Ending it would stop the neighbours too. */
+const sharedStopMs = 20_000;
+
 /** Like `startNode`; the addresses stay the same unless the settings leave the choice of ports to the system. */
 export async function startLastingNode(
   setup: NodeSetup,
@@ -25,10 +28,14 @@ export async function startLastingNode(
     restart &&= { applied, total };
     events.onReplay?.(applied, total);
   };
+  /** The node that is stopping for a restart. */
+  let leaving: RunningNode | undefined;
   const startAgain = (next: NodeSetup): void => {
     restart = { applied: 0, total: 0 };
     current = current.then(async (node) => {
-      await node.stop();
+      leaving = node;
+      await node.stop((setup.processNodes ?? 1) > 1 && !isStopping ? sharedStopMs : undefined);
+      leaving = undefined;
       return isStopping ? node : start({ ...next, createStore: false });
     });
     current.catch((error: unknown) => {
@@ -58,6 +65,7 @@ export async function startLastingNode(
     failed: failure.promise,
     stop: async () => {
       isStopping = true;
+      void leaving?.stop();
       await current.then(
         (node) => node.stop(),
         () => undefined,

@@ -21,8 +21,8 @@ export type RunningNode = {
   /** Where it listens, with the real ports; "" while it has left the others. */
   readonly addresses: { readonly peers: string; readonly clients: string };
   readonly status: (wanted?: Wanted) => Promise<NodeStatus>;
-  /** Stops the node within two seconds; may be called again. */
-  readonly stop: () => Promise<void>;
+  /** Stops the node, by default within two seconds. It may be called again, and then the earliest limit counts. */
+  readonly stop: (withinMs?: number) => Promise<void>;
   /** Rejects with the reason if the node fails. */
   readonly failed: Promise<never>;
 };
@@ -63,19 +63,21 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
     const stopWatchingKey = onRestart && watchOwnKey(setup, crew.controls, { onNote, onKey });
     const { status, stopSampling } = statusOf(setup, crew, startedMs);
     let stopping: Promise<void> | undefined;
+    const late = Promise.withResolvers<false>();
     return {
       addresses,
       failed: crew.failed,
       status,
-      stop: () => {
+      stop: (withinMs = stopMs * stopScale(setup.processNodes)) => {
         stopSampling();
         stopWatchingKey?.();
-        stopping ??= stopParts(crew, stopMs * stopScale(setup.processNodes));
+        void lateAfter(withinMs).then(late.resolve);
+        stopping ??= stopParts(crew, late.promise);
         return stopping;
       },
     };
   } catch (error) {
-    await (error instanceof OldStoreError ? stopParts(crew, refusedStopMs) : crew.terminate());
+    await (error instanceof OldStoreError ? stopParts(crew, lateAfter(refusedStopMs)) : crew.terminate());
     throw error;
   } finally {
     started.abort();
@@ -161,8 +163,12 @@ async function afterSnapshot(
   return begun.value;
 }
 
+function lateAfter(ms: number): Promise<false> {
+  return new Promise((resolve) => setTimeout(resolve, ms, false).unref());
+}
+
 /** First a leader gives up its term, and the listeners close so that nothing new comes in. Then the other actors finish their work. */
-async function stopParts(crew: Crew, withinMs: number): Promise<void> {
+async function stopParts(crew: Crew, late: Promise<false>): Promise<void> {
   const { controls } = crew;
   const orderly = (async () => {
     await Promise.all([controls.consensus.stop(), controls.receiver.stop()]);
@@ -171,7 +177,6 @@ async function stopParts(crew: Crew, withinMs: number): Promise<void> {
     );
     return true;
   })();
-  const late = new Promise<false>((resolve) => setTimeout(resolve, withinMs, false).unref());
   // After a failure an orderly stop is impossible: the failed thread does not answer.
   const hasStopped = await Promise.race([orderly, crew.failed, late]).catch(() => false);
   await (hasStopped ? crew.release() : crew.terminate());

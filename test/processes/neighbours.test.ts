@@ -229,6 +229,21 @@ test.serial("an actor's error ends the process of its neighbours too, and up res
   );
 });
 
+test.serial("a node that stops slowly for its restart leaves its neighbours running", async (t) => {
+  const cluster = await newCluster(t);
+  const pause = "await new Promise((resolve) => setTimeout(resolve, 4000));";
+  const shared = startShared(cluster, all, await withFaultySender("sender-dawdles", "stop: async () => {", pause));
+  await cluster.leader();
+  const { code, stderr } = await runJunoHere(["keys", "rotate", "node1", "--dir", cluster.layout.dir]);
+  t.is(code, 0, stderr);
+  await eventually(
+    "the stop",
+    async () => shared.output.includes("starting again with the node's new key") || undefined,
+  );
+  await eventually("the start", async () => shared.child.exitCode ?? cluster.status(1));
+  t.is(shared.child.exitCode, null, shared.output);
+});
+
 test.serial("a node that cannot stop for its restart ends the process, so that it never runs twice", async (t) => {
   const cluster = await newCluster(t);
   const faulty = await withFaultySender("sender-stays", "stop: async () => {", "await new Promise(() => {});");
