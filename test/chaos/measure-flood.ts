@@ -55,12 +55,13 @@ export function flawsOfFlood({ rssMb, floodMs, terms }: FloodReport): string[] {
 export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOptions): Promise<FloodReport> {
   const chaos = await makeChaosCluster(4, 2, seeded(seed, "links"));
   const clients: JunoClient[] = [];
+  let load: Load | undefined;
   try {
     for (let node = 0; node < 4; node++) chaos.start(node);
     const hit = await chaos.cluster.leader();
     for (let client = 0; client < 2; client++) clients.push(await chaos.cluster.client(client));
     const work = { random: seeded(seed, "load"), processes: 4, groups: 4, patienceMs: 60_000, restMs: 10 };
-    const load = startLoad({ clients, ...work });
+    load = startLoad({ clients, ...work });
     while (load.acknowledged() < 200) await sleep(20);
     const calmPerSecond = await rateOf(load, calmMs, (answers) => answers > 0);
     const before = await rssOf(chaos, hit);
@@ -100,7 +101,7 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
       terms: after.term - before.term,
     };
   } finally {
-    await Promise.all(clients.map((client) => client.close()));
+    await Promise.all([load?.end(), ...clients.map((client) => client.close())]);
     await chaos.dispose();
   }
 }
