@@ -80,21 +80,27 @@ export function checkProof(
   called?: ModuleInterface,
 ): Checked<Proven> {
   try {
-    const read = "version" in given ? proofIn(given) : { proof: given };
-    if (read === undefined) return refuse("not a receipt with only a proof; checkReceipt checks one with a result");
-    const members =
-      read.proofs === undefined ? membersOf(genesis, given.changes) : membersByProofs(genesis, read.proofs);
-    return members.ok ? checkProofUnder(members.value, read.proof, called) : members;
+    const read = proofIn(given);
+    if (!read.ok) return read;
+    const { proof, proofs } = read.value;
+    const members = proofs === undefined ? membersOf(genesis, given.changes) : membersByProofs(genesis, proofs);
+    return members.ok ? checkProofUnder(members.value, proof, called) : members;
   } catch {
     return refuse("malformed proof");
   }
 }
 
-/** Undefined if the receipt has further fields, which the caller could take for checked ones. */
-function proofIn(receipt: EntryReceipt): (Pick<EntryReceipt, "proofs"> & { readonly proof: Proof }) | undefined {
-  const isAlone = Object.keys(receipt).every((key) => ["version", "proof", "changes", "proofs"].includes(key));
-  return isAlone && "proof" in receipt ? receipt : undefined;
+/** Refuses a mix of a proof and a receipt: the caller could take the other half for checked. */
+function proofIn(given: Proof | EntryReceipt): Checked<Pick<EntryReceipt, "proofs"> & { readonly proof: Proof }> {
+  if (!("version" in given))
+    return "proof" in given ? refuse("a receipt without a version") : { ok: true, value: { proof: given } };
+  if (given.version !== 2 || !("proof" in given))
+    return refuse("not a receipt of version 2 with only a proof; checkReceipt checks one with a result");
+  const isAlone = Object.keys(given).every((key) => receiptFields.includes(key));
+  return isAlone ? { ok: true, value: given } : refuse(`a receipt with a proof has only ${receiptFields.join(", ")}`);
 }
+
+const receiptFields = ["version", "proof", "changes", "proofs"];
 
 /** The same for members that are known already. */
 export function checkProofUnder(members: Members, proof: Proof, called?: ModuleInterface): Checked<Proven> {
@@ -137,7 +143,9 @@ function check(
   const signers = signersOf(inForce, certificate);
   // Nobody has signed `configuration`, so it only chooses the reason.
   if (!signers.ok && configuration > inForce.origin.index)
-    return refuse(`${signers.reason}, or the changes of the members are missing: pass a whole receipt, not its proof`);
+    return refuse(
+      `${signers.reason}, or the changes of the members are missing, as in a proof that was taken out of its receipt`,
+    );
   if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
   const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);

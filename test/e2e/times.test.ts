@@ -73,10 +73,14 @@ test.serial("each command of a batch gets a time and a receipt, and then the clu
   t.regex(reasonOf(checkReceipt(await ledger.genesis(), receipt)), /does not show the command's result/);
   t.like(accepted(checkProof(await ledger.genesis(), receipt)), { index });
   t.regex(reasonOf(checkProof(await ledger.genesis(), receipt.proof)), /changes of the members are missing/);
-  const mixed = { ...receipt.proof, index: 999, proof: receipt.proof, changes: receipt.changes };
-  t.regex(reasonOf(checkProof(await ledger.genesis(), mixed)), /do not reach the certificate/);
-  for (const other of [{ ...mixed, version: 2 }, await ledger.receipt(1)])
-    t.regex(reasonOf(checkProof(await ledger.genesis(), other)), /checkReceipt checks one with a result/);
+  const mixed = { ...(await ledger.proof(index)), proof: receipt.proof };
+  for (const [other, reason] of [
+    [mixed, /without a version/],
+    [{ ...mixed, version: 2 }, /has only version, proof/],
+    [{ ...receipt, version: 9 }, /not a receipt of version 2/],
+    [await ledger.receipt(1), /checkReceipt checks one with a result/],
+  ] as const)
+    t.regex(reasonOf(checkProof(await ledger.genesis(), other)), reason);
 });
 
 test.serial("`now` is fresh at the first call, and since and until select by time", async (t) => {
