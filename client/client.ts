@@ -148,6 +148,8 @@ export type JunoClient = Warned & {
   readonly id: number;
   /** True if the cluster runs its own application instead of contracts. */
   readonly hasApplication: boolean;
+  /** The factor of this client's waits for slow validators. */
+  readonly timeoutScale: number;
   /** The 32 bytes of the key with which this client signs. */
   publicKey(): Uint8Array;
   send(payload: Payload, options?: SendOptions): Promise<AgreedResult>;
@@ -198,6 +200,7 @@ export const limitsDefault: Limits = {
   stuckMs,
   restMs,
   checkMs,
+  timeoutScale: 1,
 };
 
 /** The waits of a client whose cluster has this `timeoutScale`. */
@@ -211,6 +214,7 @@ export function scaledLimits(scale = 1): Limits {
     stuckMs: scale * stuckMs,
     restMs: scale * restMs,
     checkMs: scale * checkMs,
+    timeoutScale: scale,
   };
 }
 
@@ -309,6 +313,7 @@ export async function connectWith(
     ...warned({}, warnings),
     id: client,
     hasApplication: genesis.application !== undefined,
+    timeoutScale: session.core.config.limits.timeoutScale ?? 1,
     publicKey: () => key.publicKey.slice(),
     async send(payload, sendOptions) {
       const receipt = await sendEach([payload], false, sendOptions)[0];

@@ -131,7 +131,9 @@ export async function connect(client: string | ConnectOptions): Promise<Ledger> 
   const connected = typeof client === "string" ? await clientOf(client) : await connectClient(client);
   // Files that lack the change which brought the client's key do not show its principal.
   if (!connected.hasApplication && ownPrincipal(connected) === undefined)
-    await unlessAborted(connected.currentConfiguration(), AbortSignal.timeout(ownKeyMs)).catch(() => {});
+    await unlessAborted(connected.currentConfiguration(), AbortSignal.timeout(ownKeyMs * connected.timeoutScale)).catch(
+      () => {},
+    );
   return warned(ledgerOf(connected), connected.warnings ?? []);
 }
 

@@ -8,7 +8,6 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { checkMs } from "../config/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { type SigningKey, signWith } from "../pools/signing-key.ts";
@@ -26,7 +25,7 @@ import {
   type RequestId,
   sameBytes,
 } from "../wire/types.ts";
-import { limitsDefault } from "./client.ts";
+import { scaledLimits } from "./client.ts";
 import { createIdentity } from "./core/identity.ts";
 import { ClusterReplaced } from "./job.ts";
 import { closeSession, dispatch, openSession, runJob } from "./session.ts";
@@ -43,7 +42,7 @@ export type OperatorOptions = {
   /** Where nodes listen for clients; takes precedence over the configuration. */
   readonly urls: ReadonlyMap<NodeId, string>;
   readonly tls?: TlsOptions;
-  /** That of the nodes, whose keep-alives come later by this factor. */
+  /** That of the nodes. It multiplies the waits for them, apart from those that the caller passes. */
   readonly timeoutScale?: number | undefined;
   /** Gets each newer configuration that f+1 of its validators confirm. */
   readonly onChange?: (newest: InForce) => void;
@@ -86,7 +85,7 @@ const confirmTurnsMax = 120;
 const busyMs = 20_000;
 
 export function connectOperator(options: OperatorOptions): Operator {
-  const { cluster, signer, inForce } = options;
+  const { cluster, signer, inForce, timeoutScale = 1 } = options;
   const sign = (message: Uint8Array) => signWith(signer.key, message);
   const identity = createIdentity(cluster, signer.client, sha256, sign);
   /** Nodes to which a connection was open at some time. */
@@ -98,7 +97,7 @@ export function connectOperator(options: OperatorOptions): Operator {
     core: {
       // No answer counts: only its proof shows that a change is in force.
       ...{ cluster, client: undefined, verify: () => false, hash: sha256, inForce, trust: undefined },
-      limits: { ...limitsDefault, minMs: repeatMs, maxMs: repeatMs, checkMs: checkMs * (options.timeoutScale ?? 1) },
+      limits: { ...scaledLimits(timeoutScale), minMs: repeatMs, maxMs: repeatMs },
       greeting: identity.hello,
       poll: { checks: checksFor(cluster), ask: identity.askConfiguration },
     },
@@ -149,7 +148,11 @@ export function connectOperator(options: OperatorOptions): Operator {
 
   /** Only a confirmed configuration is stored, and cards and recoveries rely on the stored one. */
   async function untilConfirmed(): Promise<void> {
-    for (let turns = 0; follower.confirmed !== follower.changes.newest && turns < confirmTurnsMax; turns++) {
+    for (
+      let turns = 0;
+      follower.confirmed !== follower.changes.newest && turns < confirmTurnsMax * timeoutScale;
+      turns++
+    ) {
       askAll();
       await sleep(pollMs);
     }
@@ -168,7 +171,7 @@ export function connectOperator(options: OperatorOptions): Operator {
         await sleep(pollMs);
         const waited = performance.now() - begin;
         isLate = ++turns >= turnsMin && waited >= waitMs;
-        if (isLate && waited >= busyMs) break;
+        if (isLate && waited >= busyMs * timeoutScale) break;
       } while (!nodes().every((node) => isDone(node, isLate)));
       if (follower.reports.size === 0 && core.notices.size > 0) throw new ClusterReplaced([]);
       const entries = nodes().map((node) => {

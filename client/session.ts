@@ -137,6 +137,7 @@ export function openSession(config: SessionConfig): Session {
   const links = openLinks({
     ...{ urls, given, hello, ...(tls && { tls }) },
     checkMs: config.core.limits.checkMs,
+    timeoutScale: config.core.limits.timeoutScale,
     idleCheckMs: config.core.limits.idleCheckMs,
     otherwise: (node) => clientsUrlOf(newestOf(core).configuration, node),
     askKeepAlives: keepAliveHello,

@@ -6,6 +6,7 @@
 import { addressAt, parseAddress } from "../transport/address.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { type Dialer, type DialerStats, dial } from "../transport/dialer.ts";
+import { connectMs } from "../transport/dialer-connections.ts";
 import { keepAlive } from "../wire/keep-alive.ts";
 import { frameBytesMax } from "../wire/limits.ts";
 import { type NodeId, sameBytes } from "../wire/types.ts";
@@ -18,6 +19,8 @@ type LinksConfig = {
   readonly otherwise?: (node: NodeId) => string | undefined;
   /** For `tls+tcp` URLs. */
   readonly tls?: TlsOptions;
+  /** Multiplies the waits for a node, apart from those that are given here. */
+  readonly timeoutScale?: number | undefined;
   readonly checkMs?: number | undefined;
   readonly idleCheckMs?: number | undefined;
   /** The first frame on each new connection. */
@@ -132,6 +135,7 @@ function warnOfAddress(reason: string): void {
 function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => boolean): Dialer {
   const parsed = parseAddress(url);
   if (!parsed.ok) throw new Error(`validator ${node}: ${url}: ${parsed.reason}`);
+  const { timeoutScale = 1 } = config;
   let hasAsked = false;
   const askOnce = (): void => {
     const frame = hasAsked ? undefined : config.askKeepAlives?.(node);
@@ -144,9 +148,16 @@ function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => bo
     otherwise: () => addressAt(config.otherwise?.(node)),
     protocol: "pair0",
     ...(config.tls === undefined ? {} : { tls: config.tls }),
-    limits: { handshakeMs: 5000, frameMs: 30_000, frameBytesMax, queueBytesMax, queueFramesMax: 65_536 },
+    limits: {
+      handshakeMs: 5000 * timeoutScale,
+      frameMs: 30_000 * timeoutScale,
+      frameBytesMax,
+      queueBytesMax,
+      queueFramesMax: 65_536,
+    },
     backoffMs: { min: 50, max: 1000 },
-    checkMs: config.checkMs ?? checkMs,
+    connectMs: connectMs * timeoutScale,
+    checkMs: config.checkMs ?? checkMs * timeoutScale,
     idleCheckMs: config.idleCheckMs,
     keepMs: 0,
     ...(config.hello === undefined ? {} : { greeting: config.hello(node) }),

@@ -14,7 +14,7 @@ import { allowsStale, outOfDate } from "./replica/progress.ts";
 import type { Replica } from "./replica/replica.ts";
 import { waitFor } from "./wait-for.ts";
 
-export type MemberSource = Pick<Replica, "newest" | "progress" | "onNews"> & {
+export type MemberSource = Pick<Replica, "newest" | "progress" | "onNews" | "timeoutScale"> & {
   /** The index of the configuration, as the validators had it less than a second ago. Waits while they do not answer. */
   readonly askMembersIndex: () => Promise<number>;
 };
@@ -56,12 +56,13 @@ export async function untilMembersAreCurrent(
 
 /** For a request that is refused without them. */
 export function requireCurrentMembers(source: MemberSource, signal?: AbortSignal): Promise<MemberDoubt | undefined> {
-  return untilMembersAreCurrent(source, (waitedMs) => waitedMs < atLeastMs, signal);
+  return untilMembersAreCurrent(source, (waitedMs) => waitedMs < atLeastMs * source.timeoutScale, signal);
 }
 
 /** For reads: a gateway that knows that it is cut off does not wait for them. */
 export async function doubtAboutMembers(source: MemberSource, signal?: AbortSignal): Promise<string | undefined> {
-  const isPatient = (waitedMs: number): boolean => waitedMs < behindMs && source.progress().doubt === undefined;
+  const isPatient = (waitedMs: number): boolean =>
+    waitedMs < behindMs * source.timeoutScale && source.progress().doubt === undefined;
   return source.progress().doubt ?? (await untilMembersAreCurrent(source, isPatient, signal));
 }
 

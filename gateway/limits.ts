@@ -1,4 +1,7 @@
-/** Limits of the gateway, so that no caller can use up its memory or time. */
+/**
+ * Limits of the gateway, so that no caller can use up its memory or time. Its waits for nodes and for the replica are
+ * given at `timeoutScale` 1.
+ */
 
 export const bodyBytesMax: number = 1024 * 1024;
 /** Values of a body that are checked against a schema; those inside `args` do not count. A full batch may have 30 for each command. */

@@ -14,24 +14,25 @@ export type NodeSource = { readonly id: number; readonly http: string; readonly 
 /** The answer of each node, by id; a reason says why one gave none. */
 export type Statuses = ReadonlyMap<number, Checked<NodeStatus>>;
 
-export function statusReader(sources: readonly NodeSource[]): () => Promise<Statuses> {
+export function statusReader(sources: readonly NodeSource[], timeoutScale = 1): () => Promise<Statuses> {
+  const timeoutMs = statusTimeoutMs * timeoutScale;
   let askedAt = Number.NEGATIVE_INFINITY;
   let answer: Promise<Statuses> | undefined;
   return () => {
     const now = performance.now();
     if (answer === undefined || now - askedAt >= statusMaxAgeMs) {
       askedAt = now;
-      answer = Promise.all(sources.map(async (source) => [source.id, await readStatus(source)] as const)).then(
-        (answers) => new Map(answers),
-      );
+      answer = Promise.all(
+        sources.map(async (source) => [source.id, await readStatus(source, timeoutMs)] as const),
+      ).then((answers) => new Map(answers));
     }
     return answer;
   };
 }
 
-async function readStatus({ http, token }: NodeSource): Promise<Checked<NodeStatus>> {
+async function readStatus({ http, token }: NodeSource, timeoutMs: number): Promise<Checked<NodeStatus>> {
   try {
-    const text = await get(`${http.replace(/\/$/, "")}/v1/status`, token);
+    const text = await get(`${http.replace(/\/$/, "")}/v1/status`, token, timeoutMs);
     return checkStatus(JSON.parse(text));
   } catch (error) {
     return { ok: false, reason: because(error) };
@@ -39,7 +40,7 @@ async function readStatus({ http, token }: NodeSource): Promise<Checked<NodeStat
 }
 
 /** Node's `fetch` takes 10 MB more. */
-function get(url: string, token: string | undefined): Promise<string> {
+function get(url: string, token: string | undefined, timeoutMs: number): Promise<string> {
   const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   return new Promise((resolve, reject) => {
     const asked: ClientRequest = request(url, { headers }, (response) => {
@@ -56,16 +57,16 @@ function get(url: string, token: string | undefined): Promise<string> {
       });
     });
     asked.on("error", reject);
-    limitWait(asked);
+    limitWait(asked, timeoutMs);
     asked.end();
   });
 }
 
 /** Counts the time in steps, at most one in each turn of the event loop: a gateway that is busy, as in a flood, must not blame the node. */
-function limitWait(asked: ClientRequest): void {
+function limitWait(asked: ClientRequest, timeoutMs: number): void {
   let steps = 0;
   const timer = setInterval(() => {
-    if (++steps === timeoutSteps) asked.destroy(new Error(`no answer within ${statusTimeoutMs / 1000} s`));
-  }, statusTimeoutMs / timeoutSteps).unref();
+    if (++steps === timeoutSteps) asked.destroy(new Error(`no answer within ${timeoutMs / 1000} s`));
+  }, timeoutMs / timeoutSteps).unref();
   asked.once("close", () => clearInterval(timer));
 }

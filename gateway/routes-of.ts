@@ -66,7 +66,11 @@ export function routesOf({
     nodes,
   } = files;
   const { client, keys, searchLog, cluster } = commands;
-  const prove = resultProver({ query: client.query, completeReceipt: replica.completeReceipt }, keys);
+  const prove = resultProver(
+    { query: client.query, completeReceipt: replica.completeReceipt },
+    keys,
+    client.timeoutScale,
+  );
   const refusal = gateway.unsigned
     ? undefined
     : `this gateway accepts only commands that their sender has signed, at /v1/signed; to let it sign with the key of ${self.name}, set unsigned = true in [gateway]`;
@@ -94,7 +98,7 @@ export function routesOf({
         validators,
         genesisText,
         clusterId,
-        statuses: statusReader(nodes),
+        statuses: statusReader(nodes, client.timeoutScale),
         client: client.status,
         stalledMs: stall.stalledMs,
       },

@@ -40,7 +40,7 @@ export type Sending = {
 const waitSeconds = 30;
 const patienceMs = 60_000;
 const pauseMs = 500;
-/** A gateway waits up to four seconds for its copy of the ledger before it answers `behind`. */
+/** A gateway waits up to four seconds, times its `timeoutScale`, for its copy of the ledger before it answers `behind`. */
 const behindMs = 5_000;
 
 export function beginSending(options: SendOptions = {}): Sending {
@@ -88,14 +88,17 @@ export async function persist<T>(
   let cause: unknown;
   /** The last answer, while all answers have said that nothing was sent. */
   let behind: GatewayError | undefined;
+  let lastAttemptMs = 0;
   while (!signal.aborted) {
-    // Cutting off this attempt would turn the certain `never` into a doubt.
-    const limit = behind === undefined ? undefined : abortLater(signal, behindMs);
+    // Cutting off this attempt would turn the certain `never` into a doubt. The last one shows how slow the gateway is.
+    const limit = behind === undefined ? undefined : abortLater(signal, behindMs + lastAttemptMs);
+    const begunAt = performance.now();
     try {
       const answer = await attempt(limit?.signal ?? signal);
       if (answer !== undefined) return answer;
       behind = undefined;
     } catch (error) {
+      lastAttemptMs = performance.now() - begunAt;
       const refusal = error instanceof GatewayError ? error : undefined;
       behind = refusal?.code === "behind" && refusal.effect === "never" && !sending.isInDoubt ? refusal : undefined;
       const final = refusal && behind === undefined ? finalErrorOf(sending, refusal) : undefined;

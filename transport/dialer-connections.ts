@@ -24,6 +24,8 @@ export type DialerConfig = {
   /** For `tls+tcp`, and only there. */
   readonly tls?: TlsOptions;
   readonly limits: ConnectionLimits;
+  /** For a slow network, in place of the default `connectMs`. */
+  readonly connectMs?: number;
   /** The wait between attempts, which never end. */
   readonly backoffMs: Backoff;
   /** How long frames may go out with nothing coming back before a second connection is tried. Default: forever. */
@@ -50,7 +52,7 @@ export type DialerConfig = {
 };
 
 /** How long the other machine may take to accept; its system does so at once, however busy its programs are. */
-const connectMs = 1_500;
+export const connectMs = 1_500;
 /**
  * A connection older than this is replaced by the next one that is tried: a network may swallow the packets of one connection and let
  * others pass. A guess.
@@ -109,7 +111,7 @@ export function connect(state: DialerState): void {
     remote: formatAddress(address),
     socket,
     readyEvent: context === undefined ? "connect" : "secureConnect",
-    connectMs: Math.min(connectMs, limits.handshakeMs),
+    connectMs: Math.min(config.connectMs ?? connectMs, limits.handshakeMs),
     protocol,
     framing: address.scheme === "ipc" ? "ipc" : "stream",
     limits,

@@ -6,7 +6,7 @@ export const timeoutScaleFlag = {
   kind: "parsed",
   parse: (text: string): number => wholeNumberIn(1, timeoutScaleMax)(text),
   brief:
-    "Multiplies the timeouts by which a leader is judged; 5 suits a cluster across continents (1, or more on shared processors)",
+    "Multiplies the waits for a slow leader or other peer; 5 suits a cluster across continents (1, or more on shared processors)",
   placeholder: "factor",
   optional: true,
 } as const;

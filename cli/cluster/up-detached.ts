@@ -14,7 +14,7 @@ import {
 import { givenUpIn } from "../../cluster/ops/launch/given-up.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { layoutLine } from "../../cluster/ops/launch/layout-line.ts";
-import { timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
+import { launchScale, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import { startProgressOf } from "../../cluster/ops/launch/start-progress.ts";
 import { createStartWatch, lookAtNodes, lookMs } from "../../cluster/ops/launch/start-watch.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
@@ -112,7 +112,7 @@ async function untilReady(
   { child, readLog }: Launcher,
   progress: Progress,
 ): Promise<Statuses | "stopped" | "no quorum" | "late"> {
-  const scale = timeoutScaleIn(nodes.length, processes);
+  const scale = launchScale(nodes, processes);
   const until = performance.now() + readyWithinMs * scale;
   const givenUp = new Set<string>();
   const wait: ReadinessWait = { gateway, env, scale, names, givenUp };
@@ -122,7 +122,7 @@ async function untilReady(
       () =>
         readStatus(node.data, answerMs * scale, "brief"),
   );
-  const watch = createStartWatch(asks, scale);
+  const watch = createStartWatch(asks, timeoutScaleIn(nodes.length, processes));
   for (; ; await sleep(lookMs)) {
     for (const name of givenUpIn(readLog())) givenUp.add(name);
     await lookAtNodes(watch);

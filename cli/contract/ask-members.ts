@@ -14,7 +14,7 @@ import type { ForSigning } from "./contract-sign.ts";
 
 type Members = { readonly ok: true; readonly value: readonly ListedMember[] } | Unlisted;
 
-/** A file for signers can be written without a cluster, so its verb waits only this long. */
+/** A file for signers can be written without a cluster, so its verb waits only this long, at `timeoutScale` 1. */
 export const proposalMs = 3000;
 
 /** Unless `hasNames`, the client's files are enough. */
@@ -41,7 +41,9 @@ export async function askConfiguration(
   await using client = opened.value.client;
   try {
     const configuration = await withinTimeout(context, flags, client, (signal) => {
-      const limit = isProposal ? AbortSignal.any([signal, AbortSignal.timeout(proposalMs)]) : signal;
+      const limit = isProposal
+        ? AbortSignal.any([signal, AbortSignal.timeout(proposalMs * client.timeoutScale)])
+        : signal;
       return unlessAborted(client.currentConfiguration(), limit);
     });
     return { ok: true, value: configuration };

@@ -23,15 +23,20 @@ export type Listed = { readonly ok: true; readonly value: PublishedModules; read
 /** There is no client here, or the nodes did not answer in time. */
 export type Unlisted = { readonly ok: false; readonly reason: string; readonly code: ExitCode };
 
+/** `briefMs` replaces the timeout for a verb that can do without the answer. It is given at `timeoutScale` 1. */
 export async function askModules(
   context: Context,
   flags: ClientFlags,
   question: ModulesQuestion = {},
+  briefMs?: number,
 ): Promise<Listed> {
   const opened = await openClient(flags, context.process.env);
   if (!opened.ok) return { ...opened, code: exitCodes.usage };
   await using client = opened.value.client;
-  return await withinTimeout(context, flags, client, (signal) => listModules(client, { signal, ...question }));
+  const timeout = briefMs === undefined ? flags.timeout : (briefMs * client.timeoutScale) / 1000;
+  return await withinTimeout(context, { ...flags, timeout }, client, (signal) =>
+    listModules(client, { signal, ...question }),
+  );
 }
 
 /** The same with a client that is open. */

@@ -19,7 +19,9 @@ export async function askCurrency(context: Context, which: WhichClient, book: st
   if (!opened.ok) return undefined;
   await using client = opened.value.client;
   const question = `${booksModule}\nget books[(${book}).name, (${book}).keeper]`;
-  const answer = await client.query(question, { signal: AbortSignal.timeout(answerMs) }).catch(() => undefined);
+  const answer = await client
+    .query(question, { signal: AbortSignal.timeout(answerMs * client.timeoutScale) })
+    .catch(() => undefined);
   const terms = answer && typedAnswer(showOutcome(answer.outcome)).value;
   const [code, decimals] = [memberOf(terms, "code"), Number(memberOf(terms, "decimals"))];
   return typeof code === "string" && decimals >= 0 && decimals <= 18 ? { code, decimals } : undefined;

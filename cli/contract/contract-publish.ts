@@ -140,7 +140,7 @@ async function upgradeUnderWay(
 async function propose(context: Context, flags: PublishFlags, module: ModuleFile): Promise<void> {
   const { path, file } = module;
   const hasImports = usesOf(module.text).length > 0;
-  const listed = await askModules(context, hasImports ? flags : { ...flags, timeout: proposalMs / 1000 });
+  const listed = await askModules(context, flags, {}, hasImports ? undefined : proposalMs);
   if (!listed.ok && hasImports)
     context.process.stderr.write(`warning: the imports are pinned to the files here: ${listed.reason}\n`);
   const { rules, modules } = listed.ok ? listed.value : { rules: newestRules, modules: [] };

@@ -70,7 +70,7 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
 async function whyFaulty(context: Context, flags: CallFlags, path: string): Promise<Unlisted | undefined> {
   if (!hasFaultyVersion(path)) return undefined;
   const isProposal = (flags.keys ?? []).length > 0;
-  const listed = await askModules(context, isProposal ? { ...flags, timeout: proposalMs / 1000 } : flags, { path });
+  const listed = await askModules(context, flags, { path }, isProposal ? proposalMs : undefined);
   // A file for signers can be written without a cluster.
   if (!listed.ok) return isProposal ? undefined : listed;
   const { modules, rules } = listed.value;

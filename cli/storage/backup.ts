@@ -44,7 +44,7 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
   try {
     const [store, checkpoint] = [join(data, "ledger.sqlite"), join(data, "checkpoint")];
     const bytes = encodeGenesis(genesis);
-    const stored = await waitForCertificate(store, certificateMs);
+    const stored = await waitForCertificate(store, certificateMs * source.value.timeoutScale);
     const made = backUp({ store, checkpoint, genesis: bytes, cluster, target, onProgress: progress.update });
     progress.finish();
     if (made === undefined) return fail(this, exitCodes.failed, `${name} has no committed entries yet`);
@@ -98,7 +98,12 @@ function backUpGateway(context: Context, { data, client }: GatewayConfig["gatewa
   }
 }
 
-type Source = Founding & { readonly name: string; readonly data: string; readonly genesisFile: string };
+type Source = Founding & {
+  readonly name: string;
+  readonly data: string;
+  readonly genesisFile: string;
+  readonly timeoutScale: number;
+};
 
 function sourceOf(found: Checked<string>, env: Environment): Checked<Source> {
   if (!found.ok) return found;
@@ -106,7 +111,8 @@ function sourceOf(found: Checked<string>, env: Environment): Checked<Source> {
   if (!config.ok) return config;
   const { name, data, genesis: genesisFile } = config.value.node;
   const founding = readGenesisFile(genesisFile);
-  return founding.ok ? { ok: true, value: { ...founding.value, name, data, genesisFile } } : founding;
+  const { timeoutScale = 1 } = config.value.consensus;
+  return founding.ok ? { ok: true, value: { ...founding.value, name, data, genesisFile, timeoutScale } } : founding;
 }
 
 /** The configuration of a node: by its name in the cluster's folder, or by its own folder. */

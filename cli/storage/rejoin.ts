@@ -15,7 +15,7 @@ export async function rejoin(this: Context, { config }: RejoinFlags): Promise<vo
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
   const { name, data } = read.value.node;
   // The node's process ends by itself, so that the next one runs the present version of the program.
-  const isRunning = (await readStatus(data, answerMs, "brief")).ok;
+  const isRunning = (await readStatus(data, answerMs * (read.value.consensus.timeoutScale ?? 1), "brief")).ok;
   if (!forgetDifferences(data))
     return fail(this, exitCodes.failed, `${name} has not left the cluster: there is nothing to do`);
   const start = commandLine("start", "--config", config);

@@ -16,10 +16,9 @@ const underWayMax = 8192;
 const skewMax: number = 2 ** 20;
 const slowLeadMax = 1024;
 
-/** `used` is undefined if the cluster does not say which numbers are used: then the clock has to be right. */
-export function nextNumber(last: number, used: number | undefined, clockMicros: number): number {
-  const next = last >= (used ?? 0) ? last + 1 : (used ?? 0) + underWayMax;
-  const number = used === undefined ? Math.max(next, clockMicros) : next + leadOf(next, clockMicros);
+export function nextNumber(last: number, used: number, clockMicros: number): number {
+  const next = last >= used ? last + 1 : used + underWayMax;
+  const number = next + leadOf(next, clockMicros);
   if (Number.isSafeInteger(number)) return number;
   throw new Error("this client has used the highest possible request number: it needs another id in a new genesis");
 }

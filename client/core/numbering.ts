@@ -3,7 +3,8 @@
  * number turns out to be used. It believes the (f+1)-th highest answer: an honest validator has seen that number or a higher one,
  * so f liars cannot raise it.
  *
- * If too few validators answer, as during an outage, numbers follow the clock.
+ * Rule  no command or query is numbered before the answers prove a number, however late they are. A guess from a wrong
+ *       clock would move the client's request window for good.
  */
 import { faultyMax } from "../../wire/quorum.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
@@ -20,29 +21,32 @@ type NumberingParts = {
   /** Microseconds since 1970. */
   readonly clockMicros: () => number;
   readonly restMs: number;
+  readonly patienceMs: number;
+  /** The time without a proof after which the question is repeated. */
+  readonly repeatMs: number;
 };
 
 export type Numbering = NumberingParts & {
-  /** Validators' answers; undefined for one that does not know the question. */
-  readonly answers: Map<NodeId, UsedNumbers | undefined>;
+  readonly answers: Map<NodeId, UsedNumbers>;
   /** Queries that asked for used numbers. */
   readonly asked: Set<RequestId>;
-  /** When the wait for answers ends; undefined until a validator is asked. */
+  /** When the wait for n-f answers ends, and when the question is repeated; undefined until a validator is asked. */
   waitEnd: number | undefined;
+  repeatAt: number | undefined;
   /** False while validators are asked. */
   isReady: boolean;
   /** Validators that are not connected by now may be away for long: numbering does not wait for them. */
   isGraceOver: boolean;
-  /** The highest number of a command that took effect; undefined if the cluster does not say. */
-  usedByCommands: number | undefined;
+  /** The highest numbers in use, by the latest f+1 or more answers. */
+  used: UsedNumbers;
   /** When a command was last numbered or answered. */
   busyAt: number;
   lastQuery: number;
   lastAsked: number;
 };
 
-/** Milliseconds to wait for answers: a first command must not wait long for validators that are down. */
-const patienceMs = 300;
+/** The wait for n-f answers if fewer prove a number, at `timeoutScale` 1: the other validators may be down. */
+export const patienceMs = 300;
 /** After this many milliseconds without a command, other processes may have used many numbers; at `timeoutScale` 1. */
 export const restMs = 4000;
 
@@ -52,9 +56,10 @@ export function createNumbering(parts: NumberingParts): Numbering {
     answers: new Map(),
     asked: new Set(),
     waitEnd: undefined,
+    repeatAt: undefined,
     isReady: false,
     isGraceOver: false,
-    usedByCommands: undefined,
+    used: { command: 0, query: 0 },
     busyAt: 0,
     lastQuery: 0,
     lastAsked: 0,
@@ -63,10 +68,8 @@ export function createNumbering(parts: NumberingParts): Numbering {
 
 /** The number for a new query. */
 export function nextQueryNumber(numbering: Numbering): RequestId {
-  const { answers, lastQuery, lastAsked, clockMicros } = numbering;
-  // Validators that do not know the question counted its number as that of a query.
-  const last = answers.size === 0 || [...answers.values()].includes(undefined) ? lastAsked : 0;
-  numbering.lastQuery = nextNumber(Math.max(lastQuery, last), usedBy(numbering, "query"), clockMicros());
+  const { lastQuery, used, clockMicros } = numbering;
+  numbering.lastQuery = nextNumber(lastQuery, used.query, clockMicros());
   return numbering.lastQuery as RequestId;
 }
 
@@ -81,8 +84,8 @@ export function renewNumbers(numbering: Numbering, now: number): void {
 
 /** To be called before commands are numbered: asks again if this process has sent none for a while. */
 export function renewNumbersAfterRest(numbering: Numbering, now: number): void {
-  const { isReady, usedByCommands, busyAt } = numbering;
-  if (isReady && usedByCommands !== undefined && now - busyAt > numbering.restMs) renewNumbers(numbering, now);
+  const { isReady, busyAt } = numbering;
+  if (isReady && now - busyAt > numbering.restMs) renewNumbers(numbering, now);
   numbering.busyAt = now;
 }
 
@@ -94,9 +97,25 @@ export function countAnswer(numbering: Numbering, sentAt: number, now: number): 
   numbering.busyAt = Math.max(numbering.busyAt, Math.min(now, sentAt + numbering.restMs));
 }
 
+/** A validator or its key is gone, so answers that have come may no longer count. */
+export function distrustAnswers(numbering: Numbering, now: number): void {
+  if (!numbering.isReady) renewNumbers(numbering, now);
+}
+
 /** A connection to this node has opened. */
 export function addNumberSource(numbering: Numbering, node: NodeId, now: number): void {
   if (!numbering.isReady) ask(numbering, [node], now);
+}
+
+/** True if the question or its answers may be lost, or the answers have contradicted each other. */
+export function isQuestionDue({ repeatAt = Number.POSITIVE_INFINITY }: Numbering, now: number): boolean {
+  return now >= repeatAt;
+}
+
+/** Answers to the earlier questions still count: they may only be late. */
+export function repeatQuestion(numbering: Numbering, now: number): void {
+  numbering.repeatAt = undefined;
+  if (numbering.connected.size > 0) ask(numbering, numbering.connected, now);
 }
 
 export function endNumberingGrace(numbering: Numbering): void {
@@ -105,34 +124,52 @@ export function endNumberingGrace(numbering: Numbering): void {
 
 /** Handles a validator's answer, whose signature was checked. */
 export function addUsedNumbers(numbering: Numbering, from: NodeId, outcome: Uint8Array): void {
-  numbering.answers.set(from, decodeUsedNumbers(outcome));
-  numbering.usedByCommands = usedBy(numbering, "command") ?? numbering.usedByCommands;
+  const answer = decodeUsedNumbers(outcome);
+  if (answer === undefined) return;
+  numbering.answers.set(from, answer);
+  const command = usedBy(numbering, "command");
+  const query = usedBy(numbering, "query");
+  if (command === undefined || query === undefined) return;
+  // A liar could otherwise lower a proven number by answering again.
+  if (!numbering.isReady || command >= numbering.used.command) numbering.used = { command, query };
 }
 
-/** Ends the asking if enough validators have answered, or the wait is over. True if it ends now. */
+/** Ends the asking if the answers prove a number, and no further ones are worth a wait. True if it ends now. */
 export function finishNumbering(numbering: Numbering, now: number): boolean {
   const { answers, connected, validators, isReady, isGraceOver, waitEnd = Number.POSITIVE_INFINITY } = numbering;
-  if (isReady) return false;
+  if (isReady || !isProven(numbering)) return false;
   const haveAllAnswered = isGraceOver && connected.size > 0 && [...connected].every((node) => answers.has(node));
   if (answers.size < validators.size - faultyMax(validators.size) && !haveAllAnswered && now < waitEnd) return false;
   numbering.waitEnd = undefined;
+  numbering.repeatAt = undefined;
   numbering.isReady = true;
   numbering.busyAt = now;
   return true;
 }
 
+/**
+ * True if liars cannot have lowered the number for commands either: f+1 validators, and so an honest one, report no
+ * higher one. That holds for any 2f+1 answers, and for f+1 equal ones. A low number for queries costs only a repeat.
+ */
+function isProven({ answers, validators, used }: Numbering): boolean {
+  const notHigher = [...answers.values()].filter(({ command }) => command <= used.command);
+  return notHigher.length > faultyMax(validators.size);
+}
+
 /** The highest number that an honest validator can have seen; undefined if too few report one. */
 function usedBy({ answers, validators }: Numbering, kind: keyof UsedNumbers): number | undefined {
-  const numbers = [...answers.values()].flatMap((one) => one?.[kind] ?? []).sort((a, b) => b - a);
+  const numbers = [...answers.values()].map((answer) => answer[kind]).sort((a, b) => b - a);
   return numbers[faultyMax(validators.size)];
 }
 
 function ask(numbering: Numbering, nodes: Iterable<NodeId>, now: number): void {
   const { lastQuery, lastAsked, asked, query, send, clockMicros } = numbering;
-  numbering.lastAsked = nextNumber(Math.max(lastQuery, lastAsked), undefined, clockMicros());
+  // Validators do not count this number as used. The clock only keeps it apart from those of earlier processes.
+  numbering.lastAsked = Math.max(lastQuery + 1, lastAsked + 1, clockMicros());
   const request = numbering.lastAsked as RequestId;
   asked.add(request);
   const frame = query(request, 0 as LogIndex, numbersQuestion);
   for (const node of nodes) send(node, frame);
-  numbering.waitEnd ??= now + patienceMs;
+  numbering.waitEnd ??= now + numbering.patienceMs;
+  numbering.repeatAt ??= now + numbering.repeatMs;
 }

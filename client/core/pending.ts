@@ -60,15 +60,11 @@ export function createPending(limits: PendingLimits): Pending {
 
 /**
  * The number for a new request. While others are under way and no other process has used a higher number, it is the next one;
- * otherwise one that other processes are unlikely to choose. `used` is the highest number that took effect, if known.
+ * otherwise one that other processes are unlikely to choose. `used` is the highest number that took effect.
  */
-export function numberFor(
-  { lastRequest, requests, holds }: Pending,
-  used: number | undefined,
-  clockMicros: number,
-): RequestId {
+export function numberFor({ lastRequest, requests, holds }: Pending, used: number, clockMicros: number): RequestId {
   const isBusy = requests.size > 0 || holds.values().some(({ after }) => lastRequest > after);
-  const follows = isBusy && lastRequest >= (used ?? 0);
+  const follows = isBusy && lastRequest >= used;
   return (follows ? lastRequest + 1 : nextNumber(lastRequest, used, clockMicros)) as RequestId;
 }
 

@@ -182,7 +182,7 @@ function draftChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now:
     job.unsigned.shift();
     if (job.unsigned.length === 0) readPayload(job);
     if (pending.requests.size === 0) startSilence(retry, now);
-    const request = numberFor(pending, numbering.usedByCommands, numbering.clockMicros());
+    const request = numberFor(pending, numbering.used.command, numbering.clockMicros());
     const envelope = identity.draft(request, command.state.payload);
     addRequest(pending, request, envelope, now, job.isShort, true);
     numbered.set(request, command);

@@ -65,7 +65,12 @@ type Round = {
   end: number;
 };
 
-type QueryParts = { readonly config: MatchingConfig; readonly numbering: Numbering; readonly emit: Emit };
+type QueryParts = {
+  readonly config: MatchingConfig;
+  readonly numbering: Numbering;
+  readonly emit: Emit;
+  readonly timeoutScale: number;
+};
 
 export type Queries = QueryParts & {
   /** The first bytes of an answer's frame. */
@@ -91,7 +96,7 @@ const stragglerMs = 20;
 const narrowMs = 200;
 /** A narrow round fails while the log grows, or if a validator lies or is silent. That then delays few queries. */
 const widePauseMs = 5000;
-/** So an answer counts if it takes up to half a minute. */
+/** So an answer counts if it takes up to half a minute, at `timeoutScale` 1. */
 const earlierMax = 30;
 /** More entries than a cluster applies while a validator lets a query wait. */
 const marginMax = 65_536;
@@ -147,7 +152,7 @@ function endRound(queries: Queries, query: Query): void {
   if (round.said.size >= queries.config.validators.size) return;
   queries.late.set(round.request, round);
   query.earlier.push(round);
-  forgetEarlier(queries, query, earlierMax);
+  forgetEarlier(queries, query, earlierMax * queries.timeoutScale);
 }
 
 function forgetEarlier({ late }: Queries, { earlier }: Query, keptMax: number): void {

@@ -10,7 +10,7 @@ import type { Signers } from "./drafts.ts";
 import type { Identity } from "./identity.ts";
 import { createMatching, type Matching, type MatchingConfig } from "./matching.ts";
 import { createMemberCheck, keepMembersAnswer, type MemberCheck } from "./member-check.ts";
-import { createNumbering, restMs } from "./numbering.ts";
+import { createNumbering, patienceMs, restMs } from "./numbering.ts";
 import { createPending, type Pending, type PendingLimits } from "./pending.ts";
 import { createPreference, type Preference } from "./preference.ts";
 import type { Effect, Emit } from "./protocol.ts";
@@ -26,6 +26,8 @@ export type Limits = PendingLimits &
     readonly stuckMs?: number;
     /** After this time without a command, the used numbers are asked for again. */
     readonly restMs?: number;
+    /** Multiplies the waits for slow validators that have no field here. */
+    readonly timeoutScale?: number;
     /** For the host: the wait for any frame before it checks a connection. */
     readonly checkMs?: number;
     /** For the host: the time between two checks of an idle connection, from 1 ms to a day. Default: no such checks. */
@@ -77,7 +79,7 @@ export type State = {
   tickedAt: number | undefined;
   /** Too few connections for an agreement were left while requests were under way. */
   isCutOff: boolean;
-  /** From the first connection until the others have had their time. */
+  /** The time of the first connection, until the others have had their time. */
   grace: "unbegun" | number | "over";
   /** Commands that were sent again. */
   repeated: number;
@@ -91,6 +93,7 @@ const calmMs = 600_000;
 
 export function createState(config: Config): State {
   const { inForce, trust, limits, key } = config;
+  const { timeoutScale = 1 } = limits;
   const effects: Effect[] = [];
   const emit: Emit = (effect) => void effects.push(effect);
   const memberCheck = createMemberCheck();
@@ -115,6 +118,8 @@ export function createState(config: Config): State {
       clockMicros: key.clockMicros,
       send,
       restMs: limits.restMs ?? restMs,
+      patienceMs: patienceMs * timeoutScale,
+      repeatMs: limits.minMs,
     }),
   };
   return {
@@ -123,7 +128,8 @@ export function createState(config: Config): State {
     witnesses: createWitnesses(config.client ?? 0),
     length: createLengthWish(),
     pump: createPump({ pending, retry, preference, signing, emit }),
-    queries: signing && createQueries({ config: members, numbering: signing.numbering, emit: emitOfQueries }),
+    queries:
+      signing && createQueries({ config: members, numbering: signing.numbering, emit: emitOfQueries, timeoutScale }),
     poller: pollerOf(config, emit),
     memberCheck,
     logPrefix: signedPrefix("logResponse", config.cluster),

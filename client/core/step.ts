@@ -18,7 +18,15 @@ import { addJob, updateWish } from "./answer-length.ts";
 import { addSeals } from "./drafts.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
 import { addMembersWait, continueMemberCheck } from "./member-check.ts";
-import { addNumberSource, countAnswer, endNumberingGrace, finishNumbering } from "./numbering.ts";
+import {
+  addNumberSource,
+  countAnswer,
+  distrustAnswers,
+  endNumberingGrace,
+  finishNumbering,
+  isQuestionDue,
+  repeatQuestion,
+} from "./numbering.ts";
 import { countNotice } from "./other-cluster.ts";
 import {
   addConnected,
@@ -129,7 +137,7 @@ function onOpened(state: State, node: NodeId, now: number): void {
   pump.sentUpTo.delete(node);
   greet(state, node);
   addConnected(preference, node);
-  if (state.grace === "unbegun") state.grace = now + graceMs;
+  if (state.grace === "unbegun") state.grace = now;
   if (pump.signing !== undefined) addNumberSource(pump.signing.numbering, node, now);
   repeatTo(state, node);
   if (state.isCutOff && preference.connected.size >= preference.needed) endCutOff(state);
@@ -187,6 +195,7 @@ function adoptConfiguration(state: State, now: number): void {
   // Nodes may drop commands at a change.
   state.pump.sentUpTo.clear();
   for (const node of preference.connected) repeatTo(state, node);
+  if (isAnyRemoved && state.pump.signing !== undefined) distrustAnswers(state.pump.signing.numbering, now);
   if (queries !== undefined) askAgain(queries, now, isAnyRemoved);
 }
 
@@ -222,24 +231,33 @@ function onTick(state: State, now: number): void {
   const stallMs = now - (state.tickedAt ?? now) - tickMs;
   state.tickedAt = now;
   if (stallMs > tickMs) excuseStall(retry, stallMs);
-  if (typeof state.grace === "number" && now >= state.grace) {
-    state.grace = "over";
-    endGrace(preference);
-    if (pump.signing !== undefined) endNumberingGrace(pump.signing.numbering);
-    resumePump(pump, now);
-  }
+  continueGrace(state, now);
   chooseLength(state, now);
   showLateRequests(state, now);
   const due = dueRequests(retry, pending, now);
   if (due.silent) chooseAnother(preference);
   const spareEnd = due.silent ? "over" : endOfSpare(state.spare, pending, now);
   if (spareEnd !== undefined) askSpareAgain(state, spareEnd, now);
+  const numbering = pump.signing?.numbering;
+  const isUnnumbered = numbering !== undefined && isQuestionDue(numbering, now);
   // A node answers only so many connections of one client: those that have greeted it last.
-  if (due.silent) for (const node of preference.connected) greet(state, node);
+  if (due.silent || isUnnumbered) for (const node of preference.connected) greet(state, node);
+  if (isUnnumbered) repeatQuestion(numbering, now);
   if (poller !== undefined) askNext(poller, now, due.silent);
   if (queries !== undefined) continueQueries(queries, now);
   state.repeated += due.requests.length;
   repeatRequests(pump, due.requests, preference.connected);
+}
+
+/** Commands need not wait long for a validator, since it gets them later. Its answers are given up on only afterwards. */
+function continueGrace(state: State, now: number): void {
+  const { grace, preference, pump, config } = state;
+  if (typeof grace !== "number" || now < grace + graceMs) return;
+  endGrace(preference);
+  resumePump(pump, now);
+  if (now < grace + graceMs * (config.limits.timeoutScale ?? 1)) return;
+  state.grace = "over";
+  if (pump.signing !== undefined) endNumberingGrace(pump.signing.numbering);
 }
 
 function showLateRequests({ retry, pending, preference, pump, witnesses }: State, now: number): void {

@@ -66,10 +66,11 @@ export async function completeReceipt(
     keepEntries(gathering, node, frame);
   };
   session.watchers.add(watch);
+  const { timeoutScale = 1 } = session.core.config.limits;
   let best: Checked<Receipt> = { ok: false, reason: "no node has sent the command's entry" };
   for (
     let waitedMs = 0;
-    waitedMs < patienceMs && !signal?.aborted && session.closing === undefined;
+    waitedMs < patienceMs * timeoutScale && !signal?.aborted && session.closing === undefined;
     waitedMs += lookMs
   ) {
     if (gathering.hasNews) best = bestReceipt(gathering, file, draft) ?? best;

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { because } from "../../config/files/because.ts";
-import { checkMs, type Links, openLinks } from "../../config/links.ts";
+import { type Links, openLinks } from "../../config/links.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
 import { readCheckpointIndex } from "../../ledger/snapshots/checkpoint-file.ts";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshots/snapshot-download.ts";
@@ -37,7 +37,7 @@ export type Asker = Trust & {
   readonly urls: ReadonlyMap<NodeId, string>;
   /** For `tls+tcp` URLs. */
   readonly tls?: TlsOptions | undefined;
-  /** That of the nodes, whose keep-alives come later by this factor. */
+  /** That of the nodes. It multiplies the waits for them. */
   readonly timeoutScale?: number | undefined;
 };
 
@@ -67,12 +67,20 @@ export type CatchUpHost = {
   isClosed: boolean;
 };
 
-export function catchUpConfig({ genesis, verify, client, urls, folder }: HostOptions): Omit<Config, "reportMs"> {
+export function catchUpConfig({
+  genesis,
+  verify,
+  client,
+  urls,
+  folder,
+  timeoutScale,
+}: HostOptions): Omit<Config, "reportMs"> {
   return {
     hash: sha256,
     checks: { cluster: clusterIdOf(sha256, genesis), verify, flawOfKey: flawOfPublicKey },
     client,
     peers: [...urls.keys()],
+    timeoutScale,
     snapshotFormat,
     reportPayload,
     originRoot: genesis.origin?.root,
@@ -87,7 +95,7 @@ export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) =>
   const links = openLinks({
     urls: new Map(),
     ...(tls === undefined ? {} : { tls }),
-    checkMs: checkMs * (options.timeoutScale ?? 1),
+    timeoutScale: options.timeoutScale,
     askKeepAlives: (node) => signedFor(host, node, keepAliveRequest(options.client, node)),
     otherwise: (node) => host.newest && clientsUrlOf(host.newest, node),
     onOpen: (node) => deliver({ kind: "opened", node }),

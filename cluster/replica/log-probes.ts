@@ -4,7 +4,7 @@
  * Rule  a node keeps only the newest request of a client, so a probe and the learner take turns
  */
 import type { LogAnswer } from "../../consensus/catch-up/learner.ts";
-import { answerMs } from "../../consensus/catch-up/limits.ts";
+import { answerMs, scaled } from "../../consensus/catch-up/limits.ts";
 import type { Effect } from "../../consensus/catch-up/protocol.ts";
 import { readAnswer } from "../../consensus/catch-up/read-answer.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -37,7 +37,7 @@ export type Probes = { readonly host: CatchUpHost; readonly open: Map<NodeId, Op
 export function startProbe(probes: Probes, node: NodeId, from: number, mustWait: boolean): ReturnType<Probe> {
   if (probes.open.has(node)) return Promise.resolve(undefined);
   return new Promise((resolve) => {
-    const timer = setTimeout(endProbe, answerMs, probes, node).unref();
+    const timer = setTimeout(endProbe, scaled(probes.host.options, answerMs), probes, node).unref();
     const open = { fromIndex: from as LogIndex, resolve, timer, isSent: false };
     probes.open.set(node, open);
     if (!mustWait) send(probes, node, open);

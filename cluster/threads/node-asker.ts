@@ -21,5 +21,6 @@ export async function askerOf(setup: NodeSetup): Promise<Asker> {
     verify: engine.verify,
     urls: setup.learnFrom,
     tls: setup.tls,
+    timeoutScale: setup.timeoutScale,
   };
 }

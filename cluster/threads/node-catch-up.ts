@@ -39,7 +39,6 @@ export async function startCatchUp(
 ): Promise<RunningCatchUp> {
   const options: HostOptions = {
     ...(await askerOf(setup)),
-    timeoutScale: setup.timeoutScale,
     folder: setup.dataFolder,
     onNote: (level, text) => notes.postMessage({ level, text, facts: {} }),
     onTransferEnded: (installed) => installed && onInstalled(installed.manifest.index),

@@ -7,6 +7,7 @@ import { because } from "../../config/files/because.ts";
 import { idleCheckMs } from "../../config/links.ts";
 import { type Address, addressAt, parseAddress } from "../../transport/address.ts";
 import { type Dialer, dial } from "../../transport/dialer.ts";
+import { connectMs } from "../../transport/dialer-connections.ts";
 import { removedNodes } from "../../wire/configuration.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Configuration, NodeId } from "../../wire/types.ts";
@@ -85,7 +86,7 @@ export function followConfiguration(links: PeerLinks, configuration: Configurati
   links.warn(failures.join(". ") || undefined);
   for (const node of byNode.keys()) {
     if (others.some(({ id }) => id === node) || leaving.has(node)) continue;
-    leaving.set(node, setTimeout(closeLink, leavingMs, links, node).unref());
+    leaving.set(node, setTimeout(closeLink, leavingMs * (links.setup.timeoutScale ?? 1), links, node).unref());
   }
 }
 
@@ -145,10 +146,11 @@ function dialPeer(
       queueBytesMax,
       queueFramesMax: 65_536,
       handshakeMs: handshakeMs * timeoutScale,
-      frameMs: 30_000,
+      frameMs: 30_000 * timeoutScale,
       frameBytesMax,
     },
     backoffMs,
+    connectMs: connectMs * timeoutScale,
     checkMs: checkMs * timeoutScale,
     idleCheckMs: idleCheckMs * timeoutScale,
     keepMs: keepMs * timeoutScale,

@@ -101,7 +101,7 @@ export const timeoutScaleMax = 60;
 
 /** Shared by nodes and clients. */
 export const timeoutScale: Setting<number> = {
-  ...wholeNumber("Multiplies the timeouts by which a leader is judged; 5 suits a cluster across continents.", {
+  ...wholeNumber("Multiplies the waits for a slow leader or other peer; 5 suits a cluster across continents.", {
     min: 1,
     max: timeoutScaleMax,
   }),

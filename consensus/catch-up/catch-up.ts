@@ -23,6 +23,7 @@ import {
   nearMs,
   retryMs,
   retryMsMax,
+  scaled,
   stalledMs,
   syncMs,
   syncMsMax,
@@ -193,7 +194,7 @@ function onTick(state: CatchUp, position: Position, now: number): void {
   }
   if (needsEntries) session.stalledMs += waitedMs;
   const isWaiting = needsEntries && learner.index < (knownCommitIndex(learner) ?? 0);
-  session.budgetMs = isWaiting ? Math.max(0, session.budgetMs - waitedMs) : logBudgetMs;
+  session.budgetMs = isWaiting ? Math.max(0, session.budgetMs - waitedMs) : scaled(state.config, logBudgetMs);
   pollMembers(session, stage.kind === "fetchingSnapshot");
   learner.hasRoom = position.hasRoom && needsEntries;
   if (session.hasReached) runLearner(session, { kind: "tick", now });
@@ -292,7 +293,7 @@ function needOf({ isNew, knownIndex = 0, config }: CatchUp, session: Session): N
   if (offering.length > faultyIn(trusted)) return undefined;
   const level = validators.filter(({ commitIndex }) => commitIndex !== undefined && commitIndex <= reached);
   const isCurrent = level.length >= trusted.configuration.validators.length - faultyIn(trusted);
-  return session.stalledMs >= stalledMs && !isCurrent ? { why: "stalled", index } : undefined;
+  return session.stalledMs >= scaled(config, stalledMs) && !isCurrent ? { why: "stalled", index } : undefined;
 }
 
 function continueTransfer(state: CatchUp, session: Session, transfer: Transfer): void {

@@ -19,10 +19,11 @@ import type { Bounds } from "../bounds.ts";
 import { configuredBy, isChange } from "../committed-change.ts";
 import { bytesOf } from "../tail.ts";
 import { collect } from "./gather.ts";
-import { allPartsBytesMax, answerMs, answerMsMax, idleMs, newsMs, turnMs } from "./limits.ts";
+import { allPartsBytesMax, answerMs, answerMsMax, idleMs, newsMs, scaled, turnMs } from "./limits.ts";
 import { type Failure, nextSource, pause, type Request, type Source, type Sources, sourcesOf } from "./log-sources.ts";
 
 export type LearnerConfig = {
+  readonly timeoutScale?: number | undefined;
   /** The nodes that can be asked at first. */
   readonly nodes: readonly NodeId[];
   /** SHA-256. */
@@ -170,7 +171,7 @@ function askIfDue(learner: Learner): LearnerEffect[] {
 }
 
 function endSilences(learner: Learner): void {
-  const patienceMs = Math.min(answerMs * 2 ** learner.silences, answerMsMax);
+  const patienceMs = scaled(learner.config, Math.min(answerMs * 2 ** learner.silences, answerMsMax));
   for (const [node, { asked }] of learner.sources) {
     if (asked === undefined || learner.now < asked.at + patienceMs) continue;
     learner.silences++;

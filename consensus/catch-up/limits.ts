@@ -1,6 +1,11 @@
 /** Deadlines and budgets of catching up, in milliseconds unless the name says otherwise. */
 import { commandBytesMax, gatheredBytesMax, partBytesMax, partEntriesMax } from "../../wire/limits.ts";
 
+/** A deadline after which a replica gives up on a slow source follows `timeoutScale`. Pauses and turns do not. */
+export function scaled({ timeoutScale = 1 }: { readonly timeoutScale?: number | undefined }, ms: number): number {
+  return timeoutScale * ms;
+}
+
 /** A source has a request to itself for at least this long. Then the next one is asked too. */
 export const turnMs = 200;
 /** How long a node may hold a request while there are no new entries. */

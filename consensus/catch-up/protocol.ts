@@ -31,6 +31,8 @@ export type Config = {
   readonly peers: readonly NodeId[];
   /** Time between two requests to one node for the members and its commit index. */
   readonly reportMs: number;
+  /** Multiplies the deadlines for sources. Default: 1. */
+  readonly timeoutScale?: number | undefined;
   /** The format of states that this program reads, and the payload in which validators report the root of one. */
   readonly snapshotFormat: number;
   readonly reportPayload: (index: number, root: Uint8Array) => Uint8Array;

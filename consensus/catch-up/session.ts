@@ -19,7 +19,7 @@ import { type Body, type Certificate, type LogIndex, type NodeId, sameBytes } fr
 import { bytesOf } from "../tail.ts";
 import { lastEntry } from "./last-entry.ts";
 import { createLearner, knownCommitIndex, type Learner, type LearnerEvent, learn, setSources } from "./learner.ts";
-import { budgetMsPerByte, budgetMsPerEntry, logBudgetMs, membersMs, urgentReportMs } from "./limits.ts";
+import { budgetMsPerByte, budgetMsPerEntry, logBudgetMs, membersMs, scaled, urgentReportMs } from "./limits.ts";
 import { logSources } from "./log-sources.ts";
 import { reportedCommitIndex } from "./node-reports.ts";
 import type { Config, Effect, Position } from "./protocol.ts";
@@ -47,7 +47,7 @@ export type Session = {
 };
 
 export function openSession(config: Config, position: Position, now: number, effects: Effect[]): Session {
-  const { hash, checks, client, bounds } = config;
+  const { hash, checks, client, bounds, timeoutScale } = config;
   const { committed: from, inForce } = position;
   const ask = (node: NodeId, fromIndex: LogIndex): void =>
     send(session, node, { $case: "configurationRequest", value: { client, node, fromIndex } });
@@ -56,13 +56,13 @@ export function openSession(config: Config, position: Position, now: number, eff
     effects,
     reader: createCommandReader(checks.cluster),
     members: createPoller({ hash, checks, ask }, inForce),
-    learner: createLearner({ nodes: [], hash, verify: checks.verify, from, inForce, bounds }),
+    learner: createLearner({ nodes: [], hash, verify: checks.verify, from, inForce, bounds, timeoutScale }),
     begunAt: now,
     now,
     dialed: undefined,
     hasReached: false,
     isHalted: false,
-    budgetMs: logBudgetMs,
+    budgetMs: scaled(config, logBudgetMs),
     stalledMs: 0,
   };
   followMembers(session);
@@ -84,8 +84,10 @@ export function canChange(session: Session): boolean {
 }
 
 /** True once the nodes have had their time to show later members. Until then, former validators could pass for present ones. */
-export function knowsMembers({ now, begunAt, learner, members }: Session): boolean {
-  return now >= begunAt + membersMs || learner.sources.keys().every((node) => members.reports.has(node));
+export function knowsMembers({ now, begunAt, learner, members, config }: Session): boolean {
+  return (
+    now >= begunAt + scaled(config, membersMs) || learner.sources.keys().every((node) => members.reports.has(node))
+  );
 }
 
 /** The commit index that an honest validator has reached. Undefined while the answers of liars could make it too low. */
@@ -161,7 +163,7 @@ export function runLearner(session: Session, event: LearnerEvent): void {
       }
       case "committed": {
         const earnedMs = (learner.index - index) * budgetMsPerEntry + bytesOf(effect.segments) * budgetMsPerByte;
-        session.budgetMs = Math.min(logBudgetMs, session.budgetMs + earnedMs);
+        session.budgetMs = Math.min(scaled(config, logBudgetMs), session.budgetMs + scaled(config, earnedMs));
         session.stalledMs = 0;
         if (learner.inForce !== inForce) addCommitted(members.changes, inForce, lastEntry(effect, hash));
         effects.push(effect);

@@ -11,7 +11,7 @@ import { signatureInput } from "../../wire/signature-input.ts";
 import { hashOfChunk } from "../../wire/snapshot.ts";
 import { type LogIndex, type NodeId, sameBytes } from "../../wire/types.ts";
 import { isUpToDate } from "./learner.ts";
-import { chunkMs, chunksMs, offerAgainMs, offersMs, storingChunksMax, turnMs } from "./limits.ts";
+import { chunkMs, chunksMs, offerAgainMs, offersMs, scaled, storingChunksMax, turnMs } from "./limits.ts";
 import { bestOffer, faultyIn, isCommon, isOfUse, type Offer, readOffer, trustedOf } from "./offers.ts";
 import type { Install, Need } from "./protocol.ts";
 import { knowsMembers, type Session, send } from "./session.ts";
@@ -56,7 +56,7 @@ export function beginTransfer(session: Session, need: Need, begun: number | unde
     preferred: need.why === "missed" ? need.index : (begun as LogIndex | undefined),
     sources: new Map(),
     judgedBy: trustedOf(session),
-    deadline: session.now + offersMs,
+    deadline: session.now + scaled(session.config, offersMs),
     usableAt: undefined,
     chosen: undefined,
     missing: undefined,
@@ -95,7 +95,7 @@ function followMembers(session: Session, transfer: Transfer): void {
   transfer.preferred = transfer.chosen?.manifest.index ?? transfer.preferred;
   transfer.chosen = undefined;
   transfer.missing = undefined;
-  transfer.deadline = session.now + offersMs;
+  transfer.deadline = session.now + scaled(session.config, offersMs);
   for (const source of transfer.sources.values()) source.offers.clear();
 }
 
@@ -114,7 +114,7 @@ function choose(session: Session, transfer: Transfer): void {
   if (chosen !== undefined && (sameBytes(best.root, chosen.root) || !isCommon(session, offers, best))) return;
   transfer.chosen = best;
   transfer.missing = undefined;
-  transfer.deadline = now + chunksMs;
+  transfer.deadline = now + scaled(session.config, chunksMs);
   for (const source of sources) source.lacks = false;
   const { manifest } = best;
   const text = `getting the state at index ${manifest.index} from other nodes: ${manifest.length} bytes`;
@@ -125,7 +125,7 @@ function askIfDue(session: Session, transfer: Transfer, node: NodeId): void {
   const { now, config } = session;
   const source = transfer.sources.get(node) ?? createSource();
   transfer.sources.set(node, source);
-  const freeAt = source.asked === undefined ? source.restUntil : source.asked.at + chunkMs;
+  const freeAt = source.asked === undefined ? source.restUntil : source.asked.at + scaled(config, chunkMs);
   if (source.hasLied || now < freeAt) return;
   const request = nextRequest(transfer, source, now);
   if (request === undefined) return;
@@ -242,7 +242,7 @@ function onChunk(
   transfer.unasked.delete(chunk);
   source.restUntil = now;
   transfer.storing++;
-  transfer.deadline = now + chunksMs;
+  transfer.deadline = now + scaled(config, chunksMs);
   effects.push({ kind: "storeChunk", chunk, content });
   return undefined;
 }

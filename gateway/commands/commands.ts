@@ -86,7 +86,11 @@ export function createCommands(parts: Parts): Commands {
     known: new Map(),
     underWay: 0,
     grouping: createGrouping(),
-    gate: createForkGate({ ...parts, isConnected: () => parts.client.status().preferred !== undefined }),
+    gate: createForkGate({
+      timeoutScale: parts.client.timeoutScale,
+      ...parts,
+      isConnected: () => parts.client.status().preferred !== undefined,
+    }),
     resultBytes: 0,
     recovered: Promise.resolve(),
   };

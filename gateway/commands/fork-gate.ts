@@ -11,6 +11,7 @@ import type { Progress } from "../replica/replica.ts";
 type Parts = {
   readonly progress: () => Progress;
   readonly isConnected: () => boolean;
+  readonly timeoutScale: number;
   readonly stopped: AbortSignal;
 };
 
@@ -45,7 +46,7 @@ export async function passGate(gate: ForkGate, cancel: AbortController): Promise
 function isShut(gate: ForkGate): boolean {
   const { isUncompared = false, failure } = gate.progress();
   if (!isUncompared || !gate.isConnected()) gate.heldMs = 0;
-  return isUncompared && failure === undefined && gate.heldMs < heldMsMax && !gate.stopped.aborted;
+  return isUncompared && failure === undefined && gate.heldMs < heldMsMax * gate.timeoutScale && !gate.stopped.aborted;
 }
 
 async function openLater(gate: ForkGate): Promise<void> {

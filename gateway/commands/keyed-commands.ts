@@ -65,7 +65,11 @@ export function recoverCommands(commands: Commands): void {
   );
   const unfinished = rows.flatMap(({ key, position }) => submissions.get(key)?.sent[position] ?? []);
   // After that long, new commands may make these too old for the validators; the log then shows their results.
-  commands.recovered = waitFor(sendAgain(commands, unfinished), recoverMs, commands.stopped);
+  commands.recovered = waitFor(
+    sendAgain(commands, unfinished),
+    recoverMs * commands.client.timeoutScale,
+    commands.stopped,
+  );
 }
 
 /** The commands that a key stands for, under way or on disk. */
@@ -192,7 +196,9 @@ async function untilMembersAreKnown(
   { signal, waitMs = 0 }: Request,
 ): Promise<Failure | undefined> {
   const isPatient = (waitedMs: number): boolean =>
-    waitedMs < Math.max(waitMs, signMs) + (client.status().preferred === undefined ? 0 : slowMs);
+    waitedMs <
+    Math.max(waitMs, signMs * client.timeoutScale) +
+      (client.status().preferred === undefined ? 0 : slowMs * client.timeoutScale);
   const doubt = await untilMembersAreCurrent(replica, isPatient, signal);
   if (doubt === memberDoubts.unanswered)
     return notSent("no-quorum", "too few validators have said who the members are");
@@ -213,11 +219,13 @@ export async function waitForResults(
   signal: AbortSignal,
 ): Promise<void> {
   const { signed, settled, sent } = submission;
+  const { timeoutScale } = commands.client;
   const isUnsigned = (): boolean => submission.underWay > 0 && sent.at(-1)?.request === undefined;
   if (submission.underWay > 0 && ms > 0) await waitFor(settled.promise, ms, signal);
-  if (isUnsigned() && ms < signMs) await waitFor(signed.promise, signMs, signal);
-  // The cluster is connected, and only this process is slow.
-  if (isUnsigned() && commands.client.status().preferred !== undefined) await waitFor(signed.promise, slowMs, signal);
+  if (isUnsigned() && ms < signMs * timeoutScale) await waitFor(signed.promise, signMs * timeoutScale, signal);
+  // The cluster is connected, and only this process or the validators' answers about used numbers are slow.
+  if (isUnsigned() && commands.client.status().preferred !== undefined)
+    await waitFor(signed.promise, slowMs * timeoutScale, signal);
   cancelUnsigned(commands, submission);
   if (!submission.isStored) store(commands, submission);
 }

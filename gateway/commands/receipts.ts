@@ -10,11 +10,11 @@ export type ProveResult = (
   result: Pick<Result, "client" | "request" | "index">,
 ) => Promise<WithReceipt>;
 
-export function resultProver(prover: Prover, keys: Keys): ProveResult {
+export function resultProver(prover: Prover, keys: Keys, timeoutScale: number): ProveResult {
   return async (key, result) => {
     const stored = key === undefined ? undefined : readNote(keys, key, "receipt");
     if (stored !== undefined) return { receipt: JSON.parse(stored) };
-    const fetched = await receiptOfResult(prover, result, AbortSignal.timeout(atLeastMs));
+    const fetched = await receiptOfResult(prover, result, AbortSignal.timeout(atLeastMs * timeoutScale));
     if (key !== undefined && fetched.receipt) writeNote(keys, key, "receipt", JSON.stringify(fetched.receipt));
     return fetched;
   };

@@ -48,6 +48,7 @@ export type DealsBoot = {
   readonly cluster: Uint8Array;
   readonly publicKey: Uint8Array;
   readonly secretSeed: Uint8Array;
+  readonly timeoutScale: number;
 };
 
 type Served<F> = F extends (host: Host, ...args: infer Args) => infer Result ? (...args: Args) => Result : never;
@@ -105,7 +106,7 @@ async function open(): Promise<Checked<void>> {
   const own = await surroundingsOf(me, folder, store, machines);
   const host: Host = {
     ...{ own, party: createParty(), store, folder, machines, ledger },
-    dialer: { folder, lines: new Map() },
+    dialer: { folder, lines: new Map(), timeoutScale: boot.timeoutScale },
     ...{ waiting: new Map(), jobs: new Map(), pauses: new Map(), unproven: new Set(), fetched: new Set() },
     isClosed: false,
   };
@@ -167,7 +168,12 @@ function listen(host: Host): Promise<void> {
     await listening?.server?.close();
     const onFailure = (error: unknown): void => inBackground(host, Promise.reject(error));
     try {
-      const server = await listenToPartners(address, { folder: host.folder, answers: partnerAnswers(host), onFailure });
+      const server = await listenToPartners(address, {
+        folder: host.folder,
+        answers: partnerAnswers(host),
+        timeoutScale: boot.timeoutScale,
+        onFailure,
+      });
       listening = { bind, oldest, server };
     } catch (error) {
       const failure = `cannot listen for partners on ${bind}: ${because(error)}; juno deal card --listen or --bind changes that`;

@@ -13,14 +13,19 @@ export const partnerConnectionsMax = 16;
 /** Connections that have not shown a partner's certificate. The oldest is closed for a new one. */
 export const strangersMax = 64;
 export const strangerMs = 5_000;
-/** A partner that has not answered after this time, and a second for each `slowBytesPerSecond` of the message, counts as offline. */
+/** The wait for a partner's answer to a short message, at `timeoutScale` 1. */
 export const partnerMs = 8_000;
 export const slowBytesPerSecond: number = 256 * 1024;
-export const transferMs: number = partnerMs + (1000 * messageBytesMax) / slowBytesPerSecond;
+
+/** A partner that needs longer for a message of this size counts as offline. */
+export function transferMs(bytes: number, timeoutScale: number): number {
+  return timeoutScale * (partnerMs + (1000 * Math.min(bytes, messageBytesMax)) / slowBytesPerSecond);
+}
+
 /** The share of the thread's time that one partner's refused proposals may take, and how much of it they may take at once. */
 export const refusedShare = 0.1;
 export const refusedBurstMs = 1_000;
-/** How long a done step's answer waits for the partners to see it too. */
+/** How long a done step's answer waits for the partners to see it too, at `timeoutScale` 1. */
 export const noticeMs = 1_000;
 
 /** Requests of the gateway's own callers that have no end yet, for each set of parties. */

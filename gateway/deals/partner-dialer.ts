@@ -4,7 +4,7 @@ import { Agent, request } from "node:https";
 import { because } from "../../config/files/because.ts";
 import { type Decided, refusal } from "../../deals/protocol.ts";
 import { addressOf, type DealFolder, type Filed, type OwnCard, type PartnerCard, pemOf } from "./cards.ts";
-import { partnerConnectionsMax, partnerMs, slowBytesPerSecond, transferMs } from "./limits.ts";
+import { partnerConnectionsMax, transferMs } from "./limits.ts";
 import { answerSchemas, decodeMessage, type Exchanges, encodeMessage, type Topic } from "./messages.ts";
 import { readMessage, serverNameOf } from "./partner-server.ts";
 
@@ -12,7 +12,7 @@ import { readMessage, serverNameOf } from "./partner-server.ts";
 type Line = { readonly cards: string; readonly own: string; readonly agent: Agent };
 
 /** The lines are by principal. */
-export type Dialer = { readonly folder: DealFolder; readonly lines: Map<string, Line> };
+export type Dialer = { readonly folder: DealFolder; readonly lines: Map<string, Line>; readonly timeoutScale: number };
 
 export function closeDialer({ lines }: Dialer): void {
   for (const { agent } of lines.values()) agent.destroy();
@@ -37,7 +37,7 @@ export async function askPartner<T extends Topic>(
   for (const one of own) {
     // TLS throws at once for a damaged key.
     const send = async (): Promise<Buffer | Failed> =>
-      post(lineTo(dialer, party, one, cards).agent, newest, topic, body);
+      post(lineTo(dialer, party, one, cards).agent, newest, topic, body, dialer.timeoutScale);
     const sent = await send().catch((error: unknown) => ({ reason: because(error), isFinal: false }));
     const answer = Buffer.isBuffer(sent) ? decodeMessage(sent, answerSchemas[topic]) : undefined;
     if (answer !== undefined) return answer;
@@ -78,7 +78,14 @@ const otherCertificate = "it shows a certificate that is on none of its cards he
 /** `isFinal`: another certificate of this party would not help. */
 type Failed = { readonly reason: string; readonly isFinal: boolean };
 
-function post(agent: Agent, to: PartnerCard, topic: Topic, body: Buffer, mayRepeat = true): Promise<Buffer | Failed> {
+function post(
+  agent: Agent,
+  to: PartnerCard,
+  topic: Topic,
+  body: Buffer,
+  timeoutScale: number,
+  mayRepeat = true,
+): Promise<Buffer | Failed> {
   const { promise, resolve } = Promise.withResolvers<Buffer | Failed>();
   const headers = { "Content-Type": "application/octet-stream", "Content-Length": body.length };
   const asking = request({ ...addressOf(to.card.address), agent, method: "POST", path: `/v1/${topic}`, headers });
@@ -86,14 +93,14 @@ function post(agent: Agent, to: PartnerCard, topic: Topic, body: Buffer, mayRepe
     resolve({ reason: "no answer in time", isFinal: true });
     asking.destroy();
   };
-  let timer = setTimeout(giveUp, partnerMs + (1000 * body.length) / slowBytesPerSecond);
+  let timer = setTimeout(giveUp, transferMs(body.length, timeoutScale));
   const onError = (error: Error & { readonly code?: string }): void => {
     const isCut = error.code === "ECONNRESET" || error.code === "EPIPE";
     const reason = /CERT|SIGNATURE/.test(error.code ?? "") ? otherCertificate : because(error);
     // The partner may just have closed an idle connection. Every message can be repeated.
     resolve(
       isCut && asking.reusedSocket && mayRepeat && !isOver
-        ? post(agent, to, topic, body, false)
+        ? post(agent, to, topic, body, timeoutScale, false)
         : { reason, isFinal: !isCut },
     );
   };
@@ -102,7 +109,7 @@ function post(agent: Agent, to: PartnerCard, topic: Topic, body: Buffer, mayRepe
     const { statusCode } = response;
     clearTimeout(timer);
     const bytes = Number(response.headers["content-length"]) || 0;
-    timer = setTimeout(giveUp, Math.min(partnerMs + (1000 * bytes) / slowBytesPerSecond, transferMs));
+    timer = setTimeout(giveUp, transferMs(bytes, timeoutScale));
     const reason =
       statusCode === 401 ? "it has not accepted this gateway's card" : `it answers with status ${statusCode}`;
     const read = statusCode === 200 ? readMessage(response) : Promise.resolve(undefined);

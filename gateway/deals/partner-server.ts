@@ -22,7 +22,12 @@ export type Answers = {
 
 export type PartnerServer = { readonly close: () => Promise<void> };
 
-type Options = { readonly folder: DealFolder; readonly answers: Answers; readonly onFailure: (error: unknown) => void };
+type Options = {
+  readonly folder: DealFolder;
+  readonly answers: Answers;
+  readonly timeoutScale: number;
+  readonly onFailure: (error: unknown) => void;
+};
 
 /** The name by which a dialer asks for one of several certificates. */
 export function serverNameOf(fingerprint: string): string {
@@ -39,13 +44,14 @@ export async function readMessage(message: IncomingMessage): Promise<Buffer | un
 /** Rejects with the system's error. */
 export async function listenToPartners({ host, port }: HttpAddress, options: Options): Promise<PartnerServer> {
   const { folder } = options;
+  const requestMs = Math.ceil(transferMs(messageBytesMax, options.timeoutScale));
   const server = createServer({
     minVersion: "TLSv1.3",
     requestCert: true,
     rejectUnauthorized: false,
     handshakeTimeout: strangerMs,
-    headersTimeout: transferMs,
-    requestTimeout: transferMs,
+    headersTimeout: requestMs,
+    requestTimeout: requestMs,
     keepAliveTimeout: 60_000,
     SNICallback: (name, done) => {
       try {

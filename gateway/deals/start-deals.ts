@@ -38,8 +38,9 @@ export type RunningDeals = {
 /** Resolves once deals.sqlite is open. After that, an uncaught error of the thread ends the process. */
 export async function startDeals(folder: string, parts: DealParts): Promise<Checked<RunningDeals>> {
   const { clusterId: cluster, publicKey, secretSeed } = parts.identity;
+  const { timeoutScale } = parts.replica;
   const file = new URL(`./deals-thread${extname(import.meta.filename)}`, import.meta.url);
-  const boot: Omit<DealsBoot, "port"> = { folder, data: parts.data, cluster, publicKey, secretSeed };
+  const boot: Omit<DealsBoot, "port"> = { folder, data: parts.data, cluster, publicKey, secretSeed, timeoutScale };
   const thread = startCalledThread<DealsService>(file, "gateway/deals", boot);
   const last: Report & { at: number } = { health: [], expiries: {}, at: performance.now() };
   const onReport: Ledger["onReport"] = async (sent) => void Object.assign(last, sent, { at: performance.now() });
@@ -91,7 +92,10 @@ function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger
       // The receipt of a forked ledger could replace a stored one that proves later steps.
       if (replica.progress().isForked || !(await isConnected())) return undefined;
       const prover = { query: commands.client.query, completeReceipt: replica.completeReceipt };
-      const [{ module, expression }, signal] = [rowQuestion(deal), AbortSignal.timeout(atLeastMs)];
+      const [{ module, expression }, signal] = [
+        rowQuestion(deal),
+        AbortSignal.timeout(atLeastMs * replica.timeoutScale),
+      ];
       const answer = await queryWithReceipt(prover, `${module}\n${expression}`, { atLeast, signal }).catch(
         () => undefined,
       );

@@ -167,7 +167,7 @@ async function takeNow(
     const step = store.held(verdict.head);
     if (step === undefined) return { ...refusal("gone", "this party has erased the deal"), effect: "done" };
     const value = showStep(host, step);
-    await waitFor(host.jobs.get(`submit ${step.head}`) ?? Promise.resolve(), noticeMs);
+    await waitFor(host.jobs.get(`submit ${step.head}`) ?? Promise.resolve(), noticeMs * host.dialer.timeoutScale);
     return { ok: true, value };
   } finally {
     waiting.delete(key);

@@ -1,7 +1,7 @@
 /** Collects nodes' signed answers about the changes of the configuration, for `/v1/changes`. */
 import { setTimeout } from "node:timers/promises";
 import { type Asker, urlsOf } from "../../cluster/replica/catch-up-host.ts";
-import { checkMs, type Links, openLinks } from "../../config/links.ts";
+import { type Links, openLinks } from "../../config/links.ts";
 import { logSources } from "../../consensus/catch-up/log-sources.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -58,7 +58,7 @@ export function openChanges(asker: Asker, newest: () => InForce): Changes {
   const links = openLinks({
     urls: new Map(),
     ...(tls === undefined ? {} : { tls }),
-    checkMs: checkMs * (asker.timeoutScale ?? 1),
+    timeoutScale: asker.timeoutScale,
     askKeepAlives: (node) => signed(keepAliveRequest(client, node)),
     otherwise: (node) => clientsUrlOf(newest().configuration, node),
     onOpen: (node) => members.connected.add(node),
@@ -112,7 +112,7 @@ async function askAll({ asker, links, members, proving, latest, answered }: Own,
   answered.clear();
   const isEnough = (): boolean =>
     answered.size >= length - faultyMax(length) && members.confirmed.inForce.origin.index >= known.origin.index;
-  const deadline = performance.now() + changesMs;
+  const deadline = performance.now() + changesMs * (asker.timeoutScale ?? 1);
   for (let now = performance.now(); now < deadline && !isEnough(); now = performance.now()) {
     for (const node of members.connected) {
       const askedAt = members.askedAt.get(node) ?? Number.NEGATIVE_INFINITY;

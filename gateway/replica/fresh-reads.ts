@@ -12,11 +12,9 @@ import { waitFor } from "../wait-for.ts";
 import { behind, entriesBehind, outOfDate } from "./progress.ts";
 import type { Replica } from "./replica.ts";
 
-export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry"> & {
+export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry" | "timeoutScale"> & {
   /** The highest log index of a result that this gateway has shown. */
   readonly written: { index: number };
-  /** How much later than usual the validators' reports may come. */
-  readonly reportDelayMs: number;
 };
 
 export type ShownResult = { readonly index: number; readonly outcome?: Uint8Array };
@@ -98,9 +96,9 @@ export function waitUntilCurrent(replica: Freshness, signal: AbortSignal): Promi
   return waitForReplica(replica, () => replica.progress().applied >= known, lagMs, signal);
 }
 
-/** Whether the condition holds within this time. */
+/** Whether the condition holds within `ms` times the `timeoutScale`. */
 export async function waitForReplica(
-  replica: Pick<Replica, "progress" | "onNews"> & Partial<Pick<Replica, "hurry">>,
+  replica: Pick<Replica, "progress" | "onNews" | "timeoutScale"> & Partial<Pick<Replica, "hurry">>,
   holds: () => boolean,
   ms: number,
   signal?: AbortSignal,
@@ -119,7 +117,7 @@ export async function waitForReplica(
   const stop = replica.onNews(look);
   // A replica can become ready without a new entry.
   const ticker = setInterval(look, lookMs);
-  await waitFor(promise, ms, signal);
+  await waitFor(promise, ms * replica.timeoutScale, signal);
   clearInterval(ticker);
   stop();
   return holds();

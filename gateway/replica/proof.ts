@@ -12,7 +12,7 @@ import { type History, volumesWith } from "./history/history.ts";
 import { Missing } from "./history/joined-results.ts";
 import type { Results } from "./results.ts";
 
-/** Undefined if no certificate covers the entry within this time. */
+/** Undefined if no certificate covers the entry within `ms` times the `timeoutScale`. */
 export async function waitForProof(
   replica: Freshness,
   index: LogIndex,
@@ -22,10 +22,10 @@ export async function waitForProof(
   const { history } = replica.results;
   const results = history?.live ?? replica.results;
   if (history !== undefined && index < results.first) return earlierProof(history, index);
-  for (const until = performance.now() + ms; ;) {
+  for (const until = performance.now() + ms * replica.timeoutScale; ;) {
     const { last } = results;
     const proof = await runInSlices(proofOf(results, index));
-    const leftMs = until - performance.now();
+    const leftMs = (until - performance.now()) / replica.timeoutScale;
     if (proof !== undefined || leftMs <= 0 || signal?.aborted) return proof;
     if (!(await waitForReplica(replica, () => results.last !== last, leftMs, signal))) return undefined;
   }

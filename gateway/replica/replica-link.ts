@@ -18,7 +18,7 @@ import type { Replica } from "./replica.ts";
 import type { Encoded, EncodeJob, Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica-thread.ts";
 
 /** `progress` and `newest` never wait: they are as the thread last sent them. */
-export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onNews" | "close"> &
+export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onNews" | "close" | "timeoutScale"> &
   Pick<Freshness, "written"> &
   Pick<Prover, "completeReceipt"> &
   Pick<Host, "askMembersIndex"> &
@@ -50,6 +50,7 @@ export async function startReplicaThread({
   const file = new URL(`./replica-thread${extname(import.meta.filename)}`, import.meta.url);
   const thread = startCalledThread<ReplicaService>(file, "gateway/replica", boot);
   const { remote } = thread;
+  const { timeoutScale = 1 } = boot.client.client;
   const listeners = new Set<() => void>();
   const restart = Promise.withResolvers<string>();
   let standing: Partial<Standing> = {};
@@ -61,7 +62,8 @@ export async function startReplicaThread({
     },
     onRestart: restart.resolve,
     askMembersIndex,
-    askValidators: (question, options) => query(question, { ...options, signal: AbortSignal.timeout(atLeastMs) }),
+    askValidators: (question, options) =>
+      query(question, { ...options, signal: AbortSignal.timeout(atLeastMs * timeoutScale) }),
   };
   expose(host, thread.endpoint);
   const opened = await thread
@@ -83,6 +85,7 @@ export async function startReplicaThread({
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
+    timeoutScale,
     written: own.written,
     askMembersIndex,
     routes: routes.map((head, position) => ({ ...head, handle: (call) => answer(own, position, call) })),

@@ -41,6 +41,8 @@ export type Replica = {
   readonly onNews: (listener: () => void) => () => void;
   /** To be called by a request that waits for the next entries. */
   readonly hurry: () => void;
+  /** That of the gateway's client. It multiplies the waits for the replica and for the nodes. */
+  readonly timeoutScale: number;
   /** For connections of other parts to the same nodes. */
   readonly asker: Asker;
   readonly probe: Probe;
@@ -177,6 +179,7 @@ export function openReplica(options: ReplicaOptions): Replica {
     hurry: () => {
       if (!own.isClosed && own.failure === undefined) own.follower?.hurry();
     },
+    timeoutScale: options.timeoutScale ?? 1,
     asker: options,
     close: async () => {
       own.isClosed = true;

@@ -12,7 +12,6 @@ import { nextKeySigner } from "../../config/files/next-key.ts";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
 import { readClientIdentity } from "../../config/identity.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
-import { sharedReportMs } from "../../config/shared-processors.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
@@ -87,7 +86,7 @@ export async function startReplica(
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
     const options = { ...asker, folder, application, onNote };
-    return { ok: true, value: startReplicaWith(options, keepEntries, sharedReportMs(config.client.timeoutScale)) };
+    return { ok: true, value: startReplicaWith(options, keepEntries) };
   } catch (error) {
     if (error instanceof MissingApplication && application !== undefined)
       return {
@@ -100,7 +99,7 @@ export async function startReplica(
 }
 
 /** Throws one line that says what to correct. */
-export function startReplicaWith(options: ReplicaOptions, keepEntries = 0, reportDelayMs = 0): StartedReplica {
+export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): StartedReplica {
   const { genesis, folder: data, onNote } = options;
   const warn = (text: string): void => onNote("warn", text);
   const replica = openReplica(options);
@@ -110,7 +109,7 @@ export function startReplicaWith(options: ReplicaOptions, keepEntries = 0, repor
   const cluster = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
   const books = openBooksIndex({ replica, history, cluster, warn });
   const stopping = new AbortController();
-  const delivery = createDelivery(performance.now());
+  const delivery = createDelivery(performance.now(), replica.timeoutScale);
   const keeping = { history, delivery, replica, books, keepEntries, onNote, signal: stopping.signal };
   const isOffline = options.follow !== undefined;
   const kept = isOffline ? undefined : keepHistory(keeping);
@@ -136,7 +135,6 @@ export function startReplicaWith(options: ReplicaOptions, keepEntries = 0, repor
     history,
     delivery,
     isOffline,
-    reportDelayMs,
     written: { index: 0 },
     close,
   };

@@ -3,6 +3,7 @@ import test from "ava";
 import { limitsDefault } from "../../client/client.ts";
 import { createJob } from "../../client/core/command.ts";
 import { createIdentity } from "../../client/core/identity.ts";
+import { addUsedNumbers } from "../../client/core/numbering.ts";
 import { createState } from "../../client/core/state.ts";
 import { step } from "../../client/core/step.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
@@ -13,6 +14,7 @@ import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { sealDrafts } from "../../wire/seal-drafts.ts";
 import { seal } from "../../wire/signature-input.ts";
+import { encodeUsedNumbers } from "../../wire/used-numbers.ts";
 
 const nodeKey = generateKeyPair();
 const clientKey = generateKeyPair();
@@ -35,6 +37,7 @@ function setUp() {
     key: { identity, clockMicros: () => 1_000, signers: { commandsMin: 2, draftsMax: 3 } },
   });
   step(state, { kind: "opened", node: 1 }, 0);
+  addUsedNumbers(state.pump.signing.numbering, 1, encodeUsedNumbers({ command: 0, query: 0 }));
   step(state, { kind: "tick" }, 1_000);
   const handle = (event) => Object.groupBy(step(state, event, 1_000), ({ kind }) => kind);
   const start = (texts, isRecorded = false) => {

@@ -67,12 +67,12 @@ test.serial(
     const cluster = await setUp(t);
     // Its batch is answered only after a repeat.
     const first = await dial(t, cluster, 500);
-    await first.send("CreateAccount a");
-    // It numbers by the clock, as programs of earlier versions do.
-    for (const validator of cluster.validators) validator.tellsNumbers = false;
+    const { request } = await first.send("CreateAccount a");
+    // The second process begins far above the first.
+    for (const validator of cluster.validators) validator.lieAbout = { command: request + 1e9, query: 0 };
     const second = await dial(t, cluster);
     await second.send("AdjustAccount a 1");
-    for (const validator of cluster.validators) validator.tellsNumbers = true;
+    for (const validator of cluster.validators) validator.lieAbout = undefined;
     const receipts = await Promise.all(first.sendBatch(Array.from({ length: 100 }, () => "AdjustAccount a 1")));
     t.is(new Set(receipts.map(({ index }) => index)).size, 100);
     t.regex(textOf(await first.send("ObserveAccount a")), /101/);

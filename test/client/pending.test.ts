@@ -44,11 +44,6 @@ test("two processes with slightly different clocks keep their numbers close to t
   t.true(used <= now + 1001 * 100_000, `${used - now}`);
 });
 
-test("without the cluster's used numbers they follow the clock, and ascend even if it goes back", (t) => {
-  t.is(nextNumber(4000, undefined, 5000), 5000);
-  t.is(nextNumber(5000, undefined, 4000), 5001);
-});
-
 test("a client that has used the highest number gets an error", (t) => {
   t.throws(() => nextNumber(0, Number.MAX_SAFE_INTEGER, now), { message: /needs another id/ });
 });

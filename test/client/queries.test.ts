@@ -110,6 +110,7 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
       },
       send: (node, frame) => void answer(node, frame),
     }),
+    timeoutScale: 1,
     emit: (effect) => effect.kind === "answered" && waiting.get(effect.query)?.(effect.answer),
   });
   const tick = (): void => {

@@ -10,7 +10,7 @@ performance.now = () => 0;
 test("the second process with one number signs its commands again with other numbers, and accepts no other command's outcome", async (t) => {
   const cluster = await startTestCluster(["honest", "honest", "honest", "lying"]);
   // Else it would know from the start which numbers are used.
-  for (const validator of cluster.validators) validator.tellsNumbers = false;
+  for (const validator of cluster.validators) validator.lieAbout = { command: 0, query: 0 };
   const { genesis, urls } = cluster;
   const dial = () => connect({ genesis, urls, client: testClient, secretSeed: cluster.clientKey.secretSeed });
   const first = await dial();

@@ -57,13 +57,11 @@ export type TestValidator = {
   mode: AnswerMode;
   /** Commands that came, each time they came. */
   commands: number;
-  /** Answers the question which numbers the client has used. */
-  tellsNumbers: boolean;
   /** As with a key that it does not know, it closes the connection that brings a request for the configuration. */
   refusesRequests: boolean;
   /** Shows these changes of the configuration in place of the cluster's. */
   otherChanges: ChangeLog | undefined;
-  /** Its answer in place of the truth. */
+  /** Its answer about the used numbers, in place of the truth. */
   lieAbout: UsedNumbers | undefined;
   readonly listener: Listener;
   /** Those on which a hello came. */
@@ -175,7 +173,6 @@ async function startValidator(world: World, id: number, manner: Manner, key: Key
     mode: "alone",
     frames: {},
     commands: 0,
-    tellsNumbers: true,
     refusesRequests: false,
     otherChanges: undefined,
     lieAbout: undefined,
@@ -203,7 +200,7 @@ function onFrame(world: World, member: Member, connection: Connection, frame: Ui
     for (const answer of early.splice(0)) connection.send(answer);
   }
   if (body.$case === "query" && sameBytes(body.value.question, numbersQuestion)) {
-    if (validator.manner !== "deaf") connection.send(usedNumbers(world, member, body.value.request));
+    connection.send(usedNumbers(world, member, body.value.request));
     return;
   }
   if (body.$case === "configurationRequest") {
@@ -249,7 +246,7 @@ function usedNumbers(
 ): Uint8Array {
   const node = validator.id as NodeId;
   const used = { command: sequencer.highest(), query: 0 };
-  const outcome = validator.tellsNumbers ? encodeUsedNumbers(validator.lieAbout ?? used) : Uint8Array.of(0, 0, 0);
+  const outcome = encodeUsedNumbers(validator.lieAbout ?? used);
   const value = { node, client: testClient, request, index: 0 as LogIndex, outcome };
   const signed = encodeSigned(cluster, node, { $case: "queryResponse", value });
   return seal(sha256, "queryResponse", signed, (input) => engine.sign(input, key.secretSeed));

@@ -207,7 +207,7 @@ test.serial("the third party can fetch nothing, and no node or third party has t
     head,
     seals: [seal = ""],
   } = (await historyOf(seller))[1] as DealStep;
-  const [stranger, party] = [west, east].map((one) => ({ folder: folderOf(one), lines: new Map() }));
+  const [stranger, party] = [west, east].map((one) => ({ folder: folderOf(one), lines: new Map(), timeoutScale: 1 }));
   for (const dialer of [stranger, party]) t.teardown(() => dialer && closeDialer(dialer));
   const fetchAll = (dialer = stranger as NonNullable<typeof stranger>, deal = id) =>
     Promise.all([

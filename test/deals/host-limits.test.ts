@@ -45,7 +45,12 @@ async function openPort(t: ExecutionContext) {
   const address = { host: "127.0.0.1", port };
   const folder: DealFolder = { path: "", own: () => [own], partners: () => [bob, eve], contracts: () => [] };
   const answers = { settled: async () => ({ ok: true, value: null }) } as Partial<Answers> as Answers;
-  const server = await listenToPartners(address, { folder, answers, onFailure: (error) => t.fail(String(error)) });
+  const server = await listenToPartners(address, {
+    folder,
+    answers,
+    timeoutScale: 1,
+    onFailure: (error) => t.fail(String(error)),
+  });
   t.teardown(server.close);
   mock.timers.enable({ apis: ["setTimeout"] });
   const opened = async (socket: Socket, event: string) => {

@@ -38,7 +38,7 @@ async function logOf(t: ExecutionContext, searchMs = 0) {
     return () => void listeners.delete(listener);
   };
   const routes = logRoutes({
-    replica: { results, progress, written: { index: 0 }, reportDelayMs: 0, onNews, hurry: () => undefined },
+    replica: { results, progress, written: { index: 0 }, timeoutScale: 1, onNews, hurry: () => undefined },
     contracts: keyedLedger(newestRules).machine.contracts,
     entries: {
       write: async ({ first, commands }, from, { client }) => {

@@ -16,7 +16,7 @@ function replicaAt(applied: number, isBehind = false) {
   const results = { last: applied };
   const replica = {
     written: { index: 0 },
-    reportDelayMs: 0,
+    timeoutScale: 1,
     results,
     progress: () => ({ applied: results.last, isReady: true, isBehind }),
     onNews: (listener: () => void) => {
@@ -76,7 +76,11 @@ test("no answer waits for a replica that is far behind, but reads still do", asy
 test("a request stops waiting for a replica that a snapshot replaces, but not for one that only stores it", async (t) => {
   const keepsWaiting = (isReady: boolean): Promise<boolean> => {
     let looks = 0;
-    const replica = { progress: () => ({ stage: "installing", isReady }) as Progress, onNews: () => () => undefined };
+    const replica = {
+      progress: () => ({ stage: "installing", isReady }) as Progress,
+      onNews: () => () => undefined,
+      timeoutScale: 1,
+    };
     return waitForReplica(replica, () => ++looks > 4, 60_000, new AbortController().signal);
   };
   t.deepEqual([await keepsWaiting(false), await keepsWaiting(true)], [false, true]);

@@ -85,7 +85,7 @@ test("entries before the first stored one are gone, and the answer names the fir
       results,
       progress,
       written: { index: 0 },
-      reportDelayMs: 0,
+      timeoutScale: 1,
       onNews: () => () => undefined,
       hurry: () => undefined,
     },

@@ -7,7 +7,7 @@ import type { Change } from "../../../wire/change.ts";
 import type { InForce } from "../../../wire/configuration.ts";
 import { type Configuration, textOfBytes } from "../../../wire/types.ts";
 import type { Context } from "../../context.ts";
-import { keysIn, type Opened, withOperator } from "./open-operator.ts";
+import { keysIn, type Opened, timeoutScaleOf, withOperator } from "./open-operator.ts";
 import { checkSteps } from "./steps.ts";
 
 const retryMs = 250;
@@ -35,7 +35,7 @@ export async function confirmChange(
   const ask = () => withOperator(context, folders, async (opened) => opened.survey.inForce);
   let found = await ask();
   // The only node may be starting again with its new key.
-  const end = performance.now() + restartMsMax;
+  const end = performance.now() + restartMsMax * timeoutScaleOf(folders);
   while (!found.ok && !signal.aborted && performance.now() < end) found = await pause(retryMs).then(ask);
   if (!found.ok) throw new Error(found.reason);
   if (!isDeepStrictEqual(keysOf(found.value.configuration), keys))

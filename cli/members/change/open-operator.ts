@@ -1,7 +1,7 @@
 /** Opens a cluster for a verb that shows or changes its members: finds keys and addresses in files, and asks the nodes. */
 
 import { existsSync } from "node:fs";
-import { connectWith, type JunoClient } from "../../../client/client.ts";
+import { connectWith, type JunoClient, scaledLimits } from "../../../client/client.ts";
 import { connectOperator, type Operator, type Signer, type Survey } from "../../../client/operator.ts";
 import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
 import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
@@ -76,6 +76,7 @@ export async function withOperator<T>(
   const tls = tlsOf(folders.value);
   if (!tls.ok) return tls;
   const addresses = addressesIn(folders.value);
+  const timeoutScale = timeoutScaleOf(folders.value);
   // Each further key would wait for nodes that hang.
   const endAt = timeout > 0 ? performance.now() + timeout * 1000 : Number.POSITIVE_INFINITY;
   let reason = "";
@@ -86,12 +87,13 @@ export async function withOperator<T>(
       signWith(signer.key, Buffer.from("juno/signer-check"));
       const operator = connectAs(folders.value, known, signer, addresses, tls.value);
       try {
-        const survey = await operator.survey(flags.needsAllNodes ? allNodesMs : surveyMs);
+        const survey = await operator.survey(timeoutScale * (flags.needsAllNodes ? allNodesMs : surveyMs));
         const connectReader = (trust?: number): Promise<JunoClient> =>
           connectWith(
             {
               genesis,
               client: signer.client,
+              limits: scaledLimits(timeoutScale),
               ...(trust !== undefined && { trust }),
               urls: [...addresses].flatMap(([id, { clients: url }]) => (url === "" ? [] : [{ id, url }])),
               configuration: { newest: survey.inForce, onChange: () => undefined },
@@ -140,19 +142,24 @@ function checkApprovers(context: Context, current: Configuration, folders: Keyri
     );
 }
 
+export function timeoutScaleOf({ nodes, clients }: MemberFolders): number {
+  return nodes[0]?.consensus.timeoutScale ?? clients[0]?.client.timeoutScale ?? 1;
+}
+
 function connectAs(
-  { clusterId, dir, nodes, clients: [client] }: MemberFolders,
+  folders: MemberFolders,
   inForce: InForce,
   signer: Signer,
   addresses: Opened["addresses"],
   tls: TlsOptions | undefined,
 ): Operator {
+  const { clusterId, dir } = folders;
   const urls = [...addresses].map(([id, { clients }]) => [id as NodeId, clients] as const);
   return connectOperator({
     cluster: clusterId,
     inForce,
     signer,
-    timeoutScale: nodes[0]?.consensus.timeoutScale ?? client?.client.timeoutScale,
+    timeoutScale: timeoutScaleOf(folders),
     urls: new Map(urls.filter(([, url]) => url !== "")),
     ...(tls === undefined ? {} : { tls }),
     onChange: (newest) => writeKnownConfiguration(configurationIn(dir), clusterId, newest),

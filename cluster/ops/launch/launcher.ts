@@ -15,7 +15,7 @@ import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { layoutLine } from "./layout-line.ts";
 import { openNodeLog } from "./node-log.ts";
 import { isStarted, poll, type Watched } from "./node-polling.ts";
-import { groupName, processGroups, timeoutScaleIn } from "./process-groups.ts";
+import { groupName, launchScale, processGroups, timeoutScaleIn } from "./process-groups.ts";
 import { type End, type Supervisor, supervise } from "./supervisor.ts";
 
 export type UpOptions = {
@@ -74,10 +74,9 @@ export async function up(options: UpOptions): Promise<UpReport> {
     if (code !== "ENOSPC" && code !== "EDQUOT") closed.abort();
   };
   for (const output of [options.stdout, options.stderr]) output.on("error", onError);
-  const start: Start = { isReady: false, givenUp: new Set() };
-  const nodes = folders
-    .filter((config) => config.ok)
-    .map(({ value: { node } }, index) => ({ name: "", config: "", ...options.nodes[index], index, node }));
+  const configs = folders.filter((config) => config.ok).map(({ value }) => value);
+  const start: Start = { isReady: false, givenUp: new Set(), scale: launchScale(configs, options.processes) };
+  const nodes = configs.map(({ node }, index) => ({ name: "", config: "", ...options.nodes[index], index, node }));
   for (const group of processGroups(nodes, options.processes)) {
     const members = group.map(({ node, ...member }) => ({ ...member, logName: node.name }));
     const { supervisor: shared, leftOut } = superviseProcess(options, view, start, "start", members);
@@ -103,10 +102,13 @@ export async function up(options: UpOptions): Promise<UpReport> {
   return report(watched);
 }
 
+/** The time between two rounds of polling, and the wait for each status, at `timeoutScale` 1. */
+const statusMs = 500;
+
 const leftOutEnd: End = { code: 2, signal: null, how: "left out of its process" };
 
-/** `givenUp` names the members that kept crashing, or went down for good, before the cluster was ready. */
-type Start = { isReady: boolean; readonly givenUp: Set<string> };
+/** `givenUp` names the members that kept crashing, or went down for good, before the cluster was ready. `scale` multiplies the waits. */
+type Start = { isReady: boolean; readonly givenUp: Set<string>; readonly scale: number };
 
 function giveUp(start: Start, view: View, members: readonly Member[]): void {
   const names = members.map(({ name }) => name).filter((name) => !start.givenUp.has(name));
@@ -136,7 +138,7 @@ function superviseProcess(
   // In a checkout the gateway removes the types from its page's modules, which Node.js calls experimental.
   const flags = verb === "gateway" ? ["--disable-warning=ExperimentalWarning"] : [];
   const isShared = members.length > 1;
-  const scale = Math.max(timeoutScaleIn(options.nodes.length), stopScale(members.length));
+  const scale = Math.max(start.scale, stopScale(members.length));
   const command = {
     args: [...flags, options.entry ?? junoEntry(), verb, ...members.flatMap(({ config }) => ["--config", config])],
     // Only a line of JSON says which node has written it.
@@ -216,11 +218,13 @@ async function run(
     start.isReady = true;
     if (!stop.aborted) view.ready();
   });
-  const polling = poll(watched, options.pollMs ?? 500 * timeoutScaleIn(watched.length, options.processes), () => {
+  const onRound = (): void => {
     if (!isLayoutShown) isLayoutShown = showLayout(watched, view);
     view.watch(watched, stop.aborted);
     void checkReady();
-  });
+  };
+  const { pollMs = statusMs * timeoutScaleIn(watched.length, options.processes) } = options;
+  const polling = poll(watched, pollMs, onRound, Math.max(pollMs, statusMs * start.scale));
   await allDown;
   gateway?.stop();
   await gateway?.down;
@@ -232,13 +236,13 @@ async function run(
 
 /** The returned function is for each round of polling. It runs one check at a time, and none after the first that passes. */
 function readyCheck(
-  { gateway, env, processes }: UpOptions,
+  { gateway, env }: UpOptions,
   watched: readonly Watched[],
-  { givenUp }: Start,
+  { givenUp, scale }: Start,
   onReady: () => void,
 ): () => Promise<void> {
   const names = watched.map(({ name }) => name);
-  const wait = { gateway, env, names, givenUp, scale: timeoutScaleIn(watched.length, processes) };
+  const wait = { gateway, env, names, givenUp, scale };
   let isDue = true;
   return async () => {
     if (!isDue) return;

@@ -26,6 +26,7 @@ export function poll(
   watched: readonly Watched[],
   everyMs: number,
   onRound: () => void,
+  answerMs: number = everyMs,
 ): { readonly end: () => Promise<void> } {
   let ended = false;
   let wake: () => void = () => undefined;
@@ -41,7 +42,7 @@ export function poll(
           resolve();
         };
       });
-      await Promise.all(watched.map((node) => ask(node, everyMs)));
+      await Promise.all(watched.map((node) => ask(node, answerMs)));
       onRound();
       await pause;
     }

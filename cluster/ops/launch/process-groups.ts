@@ -1,4 +1,5 @@
 /** Decides which nodes share a process under `--processes`, and says so. Source: docs/internals/architecture.md, Nodes that share a process. */
+import type { NodeConfig } from "../../../config/node-config.ts";
 import { usableProcessors } from "../../../config/processors.ts";
 import { sharedProcessors } from "../../../config/shared-processors.ts";
 
@@ -14,13 +15,21 @@ export function processGroups<Node>(nodes: readonly Node[], processes: number = 
   return [...Map.groupBy(nodes, (_, place) => Math.floor((place * processes) / nodes.length)).values()];
 }
 
-/** The `timeoutScale` that these nodes need, which also scales the launcher's waits. Nodes of one process use one processor, however many the machine has. */
+/** The `timeoutScale` that these nodes need. Nodes of one process use one processor, however many the machine has. */
 export function timeoutScaleIn(
   nodes: number,
   processes: number = nodes,
   processors: number = usableProcessors(),
 ): number {
   return sharedProcessors(nodes, Math.min(processes, processors))?.timeoutScale ?? 1;
+}
+
+/** The factor for the launcher's waits: the `timeoutScale` that the nodes have, or that they need on this machine. */
+export function launchScale(nodes: readonly Pick<NodeConfig, "consensus">[], processes?: number): number {
+  return Math.max(
+    timeoutScaleIn(nodes.length, processes),
+    ...nodes.map(({ consensus }) => consensus.timeoutScale ?? 1),
+  );
 }
 
 /** Such as `node0 to node31`, for neighbours in the cluster's order. */

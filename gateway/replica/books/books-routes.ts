@@ -437,10 +437,10 @@ function recordsFor(
   { signal }: Wanted,
   { timed, format }: { readonly timed: number; readonly format: string },
 ) {
-  const until = performance.now() + (timed === 1 || format !== "json" ? statementTimeMs + parts.reportDelayMs : 0);
+  const until = performance.now() + (timed === 1 || format !== "json" ? statementTimeMs * parts.timeoutScale : 0);
   return async <Item extends Recorded>(items: readonly Item[]): Promise<Item[]> => {
     const last = items.reduce((most, { index }) => Math.max(most, index), 0);
-    const leftMs = until - performance.now();
+    const leftMs = (until - performance.now()) / parts.timeoutScale;
     if (leftMs > 0) await waitForReplica(parts, () => last <= parts.results.timedUpTo, leftMs, signal);
     const completed: Item[] = [];
     await eachInSlices(items, (item) => completed.push(withRecord(parts, item)));

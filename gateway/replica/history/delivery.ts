@@ -11,6 +11,7 @@ export type Delivery = {
   /** The gap that is being filled. That goes on past its end, up to the reports that its receipts need. */
   current: Span | undefined;
   advancedAt: number;
+  readonly timeoutScale: number;
 };
 
 /** The gateway has the entries from `first` on, and those up to `fetched`. It waits for `missing` entries in between. */
@@ -19,8 +20,8 @@ export type Fetching = { readonly first: number; readonly fetched: number; reado
 /** A node may offer entries and never send them. */
 export const patienceMs = 60_000;
 
-export function createDelivery(now: number): Delivery {
-  return { refused: undefined, current: undefined, advancedAt: now };
+export function createDelivery(now: number, timeoutScale = 1): Delivery {
+  return { refused: undefined, current: undefined, advancedAt: now, timeoutScale };
 }
 
 export function isRefused({ refused = [] }: Delivery, gap: Span): boolean {
@@ -34,7 +35,7 @@ export function splitGaps(
   origin: number,
   now: number,
 ): { readonly gaps: readonly Span[]; readonly history?: Fetching } {
-  if (now - delivery.advancedAt > patienceMs) return { gaps: all };
+  if (now - delivery.advancedAt > patienceMs * delivery.timeoutScale) return { gaps: all };
   const expected = all.filter((gap) => gap.last > origin && !isRefused(delivery, gap));
   const gaps = all.filter((gap) => !expected.includes(gap));
   const newest = expected.at(-1) ?? delivery.current;

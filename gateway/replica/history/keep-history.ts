@@ -252,7 +252,7 @@ async function fill(keeper: Keeper, volume: Volume, gap: Span): Promise<void> {
     else if (applied < results.last || awaitsHash) delivery.advancedAt += now - before.at;
     if (awaitsHash) seenAt += now - before.at;
     before = { last: results.last, at: now };
-    if (performance.now() < seenAt + stalledMs) continue;
+    if (performance.now() < seenAt + stalledMs * keeper.replica.timeoutScale) continue;
     if (applied === seen) break;
     [seen, seenAt] = [applied, performance.now()];
     onNote("info", `fetching ${spansText([gap])}: at entry ${applied}`);

@@ -259,7 +259,7 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
     found = await read({ ...filter, isTimed: false });
   } else if (lacksTimes) {
     // Without this wait, a page would lack the commands of the last second.
-    if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs + replica.reportDelayMs, call.signal)))
+    if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs, call.signal)))
       return replica.progress().isBehind
         ? behind(replica.progress())
         : problem("no-quorum", `the entries after ${results.timedUpTo} have no time yet: too few validators report`);

@@ -80,7 +80,7 @@ async function receiptAnswer(replica: StartedReplica, index: number, signal: Abo
       : behind(progress());
   // Validators report no roots over the last reports themselves, until another entry follows.
   const isDecided = (): boolean => replica.isOffline || index <= results.timedUpTo || !results.awaitsTime(results.last);
-  const isReported = await waitForReplica(replica, isDecided, timeMs + replica.reportDelayMs, signal);
+  const isReported = await waitForReplica(replica, isDecided, timeMs, signal);
   const reported = reportedEntryOf(results, state.genesis, index);
   const mustBeReported =
     !replica.isOffline && index >= (results.firstTimed ?? Number.POSITIVE_INFINITY) && !results.isOfValidator(index);

@@ -281,7 +281,10 @@ async function answerQuery(
         : answerWith(replica.state.appliedIndex(), outcome, more);
     });
   if (query.receipt === 0) return fromReplica();
-  const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
+  const options = {
+    atLeast: Math.max(atLeast, replica.written.index),
+    signal: AbortSignal.timeout(atLeastMs * replica.timeoutScale),
+  };
   return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
     ({ index, outcome, receipt, noReceipt }) => answerWith(index, showOutcome(outcome), { receipt, noReceipt }),
     (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer from the validators: ${error}` }),
