@@ -13,7 +13,7 @@ import { configurationOf } from "../../wire/configuration.ts";
 import { bindQuestion, innerOutcomeOf } from "../../wire/receipt-question.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { idleIo } from "./echo-machine.ts";
 
 const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);

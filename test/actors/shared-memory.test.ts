@@ -16,7 +16,6 @@ const keeper = `
   });`;
 
 test("a gibibyte of mail in shared memory passes a thread without piling up", async (t) => {
-  t.timeout(120_000);
   const { port1, port2: port } = new MessageChannel();
   const module = new URL("../../actors/runtime/port.ts", import.meta.url).href;
   const worker = new Worker(keeper, { eval: true, workerData: { port, module }, transferList: [port] });

@@ -5,6 +5,7 @@ import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts"
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { runSlow, runSoon } from "../../transport/turn.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
+import { eventually } from "../eventually.ts";
 
 const leaf = new Uint8Array(32) as Digest;
 
@@ -26,15 +27,6 @@ function counter(): (count: number) => number[] {
 }
 
 type Parcel = { readonly mails: readonly Mailbox["applier"][] } | { readonly credit: number };
-
-/** Resolves when the condition holds; rejects after ten seconds. */
-async function until(condition: () => boolean): Promise<void> {
-  const start = performance.now();
-  while (!condition()) {
-    if (performance.now() - start > 10_000) throw new Error(`still not so: ${condition}`);
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
 
 /** Waits long enough for a port to deliver everything. */
 async function aWhile(): Promise<void> {
@@ -88,7 +80,7 @@ const tick = { kind: "tick" } as const;
 test("all mail of one turn travels in one parcel, in order", async (t) => {
   const { shell, far } = source(t, 1000, 10);
   for (let i = 0; i < 5; i++) shell.deliver(tick);
-  await until(() => far.arrived.length === 50);
+  await eventually("50 mails", () => far.arrived.length === 50);
   t.deepEqual(far.arrived, range(1, 50));
   t.deepEqual(far.parcels, [50]);
   t.deepEqual(shell.status(), { applier: { inMailbox: 50, waiting: 0, sent: 50, toReturn: 0 } });
@@ -97,23 +89,23 @@ test("all mail of one turn travels in one parcel, in order", async (t) => {
 test("a mailbox never holds more than its bound; returned credit lets as much more mail go", async (t) => {
   const { shell, far, congested } = source(t, 8, 30);
   shell.deliver(tick);
-  await until(() => far.arrived.length === 8);
+  await eventually("8 mails", () => far.arrived.length === 8);
   await aWhile();
   t.is(far.arrived.length, 8);
   t.deepEqual(shell.status(), { applier: { inMailbox: 8, waiting: 22, sent: 8, toReturn: 0 } });
   t.deepEqual(congested, [true]);
   far.giveBack(3);
-  await until(() => far.arrived.length === 11);
+  await eventually("11 mails", () => far.arrived.length === 11);
   await aWhile();
   t.is(far.arrived.length, 11);
   far.giveBack(8);
-  await until(() => far.arrived.length === 19);
+  await eventually("19 mails", () => far.arrived.length === 19);
   far.giveBack(8);
-  await until(() => far.arrived.length === 27);
+  await eventually("27 mails", () => far.arrived.length === 27);
   t.deepEqual(congested, [true]);
   far.giveBack(8);
-  await until(() => far.arrived.length === 30);
-  await until(() => congested.length === 2);
+  await eventually("30 mails", () => far.arrived.length === 30);
+  await eventually("two reports of congestion", () => congested.length === 2);
   t.deepEqual(congested, [true, false], "told once each way");
   t.deepEqual(far.arrived, range(1, 30));
   t.deepEqual(far.parcels, [8, 3, 8, 8, 3]);
@@ -128,7 +120,7 @@ for (const [mails, waiting] of [
   test(`${mails} pieces of mail into a mailbox of 8: ${waiting} wait`, async (t) => {
     const { shell, far, congested } = source(t, 8, mails);
     shell.deliver(tick);
-    await until(() => far.arrived.length === mails - waiting);
+    await eventually("the mails that do not wait", () => far.arrived.length === mails - waiting);
     t.is(shell.status().applier?.waiting, waiting);
     t.deepEqual(congested, waiting > 0 ? [true] : []);
   });
@@ -195,9 +187,9 @@ for (const [way, ports] of Object.entries(wayBetween)) {
       applier.close();
     });
     for (let i = 0; i < 100; i++) consensus.deliver(tick);
-    await until(() => events.includes(700));
+    await eventually("event 700", () => events.includes(700));
     // Credit returns in bulk, so credit for up to a quarter of the mailbox may be outstanding.
-    await until(() => (consensus.status().applier?.inMailbox ?? 16) < 4);
+    await eventually("a short mailbox", () => (consensus.status().applier?.inMailbox ?? 16) < 4);
     t.deepEqual(
       events.filter((event) => event !== "drained"),
       range(1, 700),
@@ -265,7 +257,7 @@ test("credit returns once a quarter of the mailbox is handled", async (t) => {
   t.deepEqual(credits, []);
   t.is(shell.status().consensus?.toReturn, 3);
   port2.postMessage({ mails: [numbered(4).mail] });
-  await until(() => credits.length > 0);
+  await eventually("a credit", () => credits.length > 0);
   t.deepEqual(credits, [4]);
   t.is(shell.status().consensus?.toReturn, 0);
 });
@@ -296,7 +288,7 @@ test("drained comes only after all waiting mail of all ports", async (t) => {
     fromConsensus.port1.close();
     fromLog.port1.close();
   });
-  await until(() => events.includes("drained"));
+  await eventually("the drained event", () => events.includes("drained"));
   t.deepEqual(events.slice(0, 5).toSorted(), ["1", "2", "3", "4", "5"]);
   t.is(events[5], "drained");
   t.true(events.indexOf("1") < events.indexOf("2") && events.indexOf("4") < events.indexOf("5"));
@@ -322,7 +314,7 @@ test("if mail takes long to handle, its results leave before the next piece is h
     shell.close();
     port2.close();
   });
-  await until(() => events.length >= 6);
+  await eventually("six events", () => events.length >= 6);
   t.deepEqual(events, ["1", "drained", "2", "drained", "3", "drained"]);
 });
 
@@ -339,7 +331,7 @@ test("mail that results from drained is posted", async (t) => {
     port2.close();
   });
   shell.deliver({ kind: "write", write: {}, release: [] });
-  await until(() => far.arrived.length > 0);
+  await eventually("a mail", () => far.arrived.length > 0);
   await aWhile();
   t.deepEqual(far.arrived, [9]);
 });
@@ -396,7 +388,7 @@ for (const defer of [runSoon, runSlow]) {
     });
     t.teardown(() => shell.close());
     port2.postMessage({ mails: [numbered(0).mail] });
-    await until(() => handledAtTurns.length === 5);
+    await eventually("five turns", () => handledAtTurns.length === 5);
     // The first batch is handled on arrival, so it may share its turn with the second.
     t.deepEqual(handledAtTurns.slice(1), [2, 3, 4, 5]);
   });

@@ -11,8 +11,8 @@ import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { eventually } from "../eventually.ts";
 
 const { values, positionals } = parseArgs({ options: { "like-windows": { type: "boolean" } }, allowPositionals: true });
 const entry = resolve(positionals[0] ?? join(import.meta.dirname, "../../cli/juno.ts"));
@@ -40,11 +40,6 @@ function succeeded({ status, stdout, stderr, error }: SpawnSyncReturns<string>):
   return stdout + stderr;
 }
 
-async function until(what: string, isDone: () => boolean): Promise<void> {
-  for (const deadline = performance.now() + waitMsMax; !isDone(); await sleep(500))
-    assert.ok(performance.now() < deadline, `waited in vain for ${what}`);
-}
-
 const fileOf = (node: string, name: string): string => join(dir, node, name);
 const textOf = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
@@ -66,7 +61,7 @@ async function killAndRestart(node: string): Promise<void> {
   const killed = textOf(pidFile);
   assert.match(killed, /^\d+\n$/);
   process.kill(Number(killed), "SIGKILL");
-  await until(`the restart of ${node}`, () => ![killed, ""].includes(textOf(pidFile)));
+  await eventually(`the restart of ${node}`, () => ![killed, ""].includes(textOf(pidFile)));
 }
 
 function haveSameState(): boolean {
@@ -90,10 +85,10 @@ try {
   const hint = launch();
   console.log("launched four nodes");
   flood(1000);
-  await until("checkpoints", () => nodes.every((node) => existsSync(fileOf(node, "data/checkpoint"))));
+  await eventually("checkpoints", () => nodes.every((node) => existsSync(fileOf(node, "data/checkpoint"))));
   await killAndRestart("node1");
   flood(2000);
-  await until("equal states", haveSameState);
+  await eventually("equal states", haveSameState);
   console.log("flooded them before and after a restart of node1");
   succeeded(juno(["audit", fileOf("node1", "data")]));
   console.log("audited node1");

@@ -5,7 +5,6 @@ import test from "ava";
 import { startSlowLink } from "../../bench/links/slow-link.ts";
 
 test("a relay closes a connection that its caller has ended and its target has never answered", async (t) => {
-  t.timeout(60_000);
   const silent = createServer({ allowHalfOpen: true }, (socket) => t.teardown(() => socket.destroy()));
   t.teardown(() => silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");

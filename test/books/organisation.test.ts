@@ -47,7 +47,6 @@ test.after.always(async () => {
 });
 
 test.serial("the command line reverses what the gateway has posted, and an auditor can read the receipt", async (t) => {
-  t.timeout(120_000);
   t.regex(await books("open", "trade", "--currency", "USD"), /kept by north \(/);
   const legs = [
     { account: "Bank", amount: "1250" },
@@ -159,7 +158,6 @@ test.serial("a download with an unknown parameter is refused", async (t) => {
 });
 
 test.serial("after a stolen key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {
-  t.timeout(120_000);
   const [old] = (await ledger.books.list({ name: "trade" })).books;
   await juno("keys", "rotate", "north-client", "--stolen");
   await juno("keys", "reclaim", "north-client");

@@ -10,7 +10,7 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { followSection } from "../pages/operator.ts";
 import { newReader } from "../pages/reader.ts";
 import { publish } from "../state-machine/keyed-ledger.ts";

@@ -9,8 +9,9 @@ import { startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
+import { eventually } from "../eventually.ts";
 
 export type RunningBooks = {
   readonly dir: string;

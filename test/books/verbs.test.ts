@@ -5,7 +5,7 @@ import { showAmount } from "../../sdk/decimals.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno } from "../cli/juno-process.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { startBooks } from "./running-books.ts";
 import { openByCall, verbsOf } from "./verbs-of.ts";
 

@@ -1,17 +1,13 @@
 /** Corrupted bytes: a node closes the connection, is dialed again, and accepts nothing wrong. */
 import test from "ava";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { makeChaosCluster } from "./chaos-cluster.ts";
 import { judge } from "./judge.ts";
 import { clear } from "./link-proxy.ts";
 import { startLoad } from "./load.ts";
 import { seeded } from "./seeded.ts";
 
-/** A changed length may make a node wait for a frame that never becomes whole, 30 s at most. */
-const noticedMsMax = 90_000;
-
 test("a corrupted connection is closed and opened again, and no command is changed", async (t) => {
-  t.timeout(240_000);
   const chaos = await makeChaosCluster(1, 1, seeded(5, "links"));
   t.teardown(() => chaos.dispose());
   chaos.start(0);
@@ -22,7 +18,7 @@ test("a corrupted connection is closed and opened again, and no command is chang
   const load = startLoad({ clients: [client], processes: 4, ...work });
   const served = async (more: number): Promise<void> => {
     const wanted = load.acknowledged() + more;
-    await eventually("answers", async () => (load.acknowledged() >= wanted ? true : undefined), noticedMsMax);
+    await eventually("answers", async () => (load.acknowledged() >= wanted ? true : undefined));
   };
   await served(50);
   const link = chaos.clientLink(0, 0);
@@ -30,12 +26,12 @@ test("a corrupted connection is closed and opened again, and no command is chang
     const before = link.stats();
     link.setWeather(way, { kind: "corrupt", probability: 0.1 });
     const corrupted = async () => (link.stats().corruptedChunks >= before.corruptedChunks + 5 ? true : undefined);
-    await eventually("five corrupted chunks", corrupted, noticedMsMax);
+    await eventually("five corrupted chunks", corrupted);
     link.setWeather(way, clear);
     if (way === "up") {
       const { spoilt } = link.stats();
       const ended = async () => (link.stats().spoiltEnded >= spoilt ? true : undefined);
-      await eventually("the end of all connections that were corrupted", ended, noticedMsMax);
+      await eventually("the end of all connections that were corrupted", ended);
       t.true(link.stats().accepted > before.accepted);
     }
     // An answer that was changed is asked for again; the connection may stay, its frames are whole.

@@ -21,7 +21,6 @@ function startBoth(chaos: ChaosCluster, node: number): Flood {
 }
 
 test("forged signatures and a storm of connections: honest clients are served, and memory stays flat", async (t) => {
-  t.timeout(240_000);
   const report = await measureFlood({ start: startBoth, calmMs: 1_000, floodMs: 3_000, seed: 1 });
   t.deepEqual([...report.flaws, ...flawsOfFlood(report)], []);
   t.log(summaryOf(report));

@@ -3,7 +3,6 @@ import test from "ava";
 import { flawsOfHttpFlood, floodHttp } from "./http-flood.ts";
 
 test("readers and writers over HTTP, and learners, delay no votes and fill no memory", async (t) => {
-  t.timeout(240_000);
   const report = await floodHttp(200, 3_000);
   t.log(JSON.stringify(report));
   t.deepEqual(flawsOfHttpFlood(report), []);

@@ -19,7 +19,8 @@ import { inForceAtFirst } from "../../wire/configuration.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
-import { clusterOf, eventually, junoEntry, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, junoEntry, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { slopeOf } from "./measure-flood.ts";
 
 export type HttpFloodReport = {

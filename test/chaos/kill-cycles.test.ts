@@ -3,7 +3,6 @@ import test from "ava";
 import { runKillCycles } from "./kill-cycles.ts";
 
 test("kill -9 of all nodes, then of some, under load: all ledgers are equal after each cycle", async (t) => {
-  t.timeout(240_000);
   const report = await runKillCycles({ cycles: 2, seed: 1, allEvery: 2, note: (line) => t.log(line) });
   t.deepEqual(report.flaws, [], `kept in ${report.kept}`);
   t.is(report.cycles, 2);

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import test, { type ExecutionContext } from "ava";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { type LinkProxy, openLink } from "./link-proxy.ts";
 import { seeded } from "./seeded.ts";
 

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../../client/client.ts";
 import { plural } from "../../wire/plural.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { type ChaosCluster, makeChaosCluster } from "./chaos-cluster.ts";
 import type { Flood } from "./floods.ts";
 import { judge } from "./judge.ts";

@@ -11,7 +11,8 @@ import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { commandsPerMessageMax, entriesBytesMax } from "../../wire/limits.ts";
 import type { Term } from "../../wire/types.ts";
-import { eventually, type TestCluster } from "../e2e/cluster-processes.ts";
+import type { TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { bodyOf } from "../wire/bodies.ts";
 import { frameOf } from "../wire/cluster.ts";
 
@@ -77,15 +78,11 @@ async function askForSavedResults({ cluster, client }: Stage, faulty: readonly R
   };
   sendAll();
   const answers = (): number => faulty.reduce((sum, raw) => sum + raw.answers(), 0);
-  await eventually(
-    "the first answers",
-    async () => {
-      const before = answers();
-      await sleep(1000);
-      return (before > 0 && answers() === before) || undefined;
-    },
-    180_000,
-  );
+  await eventually("the first answers", async () => {
+    const before = answers();
+    await sleep(1000);
+    return (before > 0 && answers() === before) || undefined;
+  });
   // The first checkpoint with these results is a cost of making them, not of asking for them.
   const { index } = await client.send("ObserveAccount a");
   const hasCheckpoint = async (): Promise<true | undefined> => {
@@ -94,7 +91,7 @@ async function askForSavedResults({ cluster, client }: Stage, faulty: readonly R
     const hasMost = (status?.counters.store?.checkpointBytes ?? 0) > 0.75 * savedBytes * faulty.length;
     return hasMost || (status?.checkpointIndex ?? 0) > index || undefined;
   };
-  await eventually("a checkpoint", hasCheckpoint, 300_000);
+  await eventually("a checkpoint", hasCheckpoint);
   let ticks = 0;
   return () => ticks++ % askEvery === 0 && sendAll();
 }

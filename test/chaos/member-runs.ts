@@ -1,9 +1,10 @@
 /** Long runs in which the members of a cluster change: `npm run chaos -- --members`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
-import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
+import { makeCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
 import { changeAndKill, startWatched, switchSteps } from "../e2e/switch-steps.ts";
+import { eventually } from "../eventually.ts";
 import {
   checkStage,
   endWalk,

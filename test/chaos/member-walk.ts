@@ -16,8 +16,9 @@ import { readNodeConfig } from "../../config/node-config.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, type TestCluster } from "../e2e/cluster-processes.ts";
 import { must } from "../e2e/member-changes.ts";
+import { eventually } from "../eventually.ts";
 import { flawsOfAnswers } from "./judge.ts";
 import { flawOfOrder } from "./linearizability/check-witness.ts";
 import { ask, type Load, type Recorded, startLoad } from "./load.ts";
@@ -101,7 +102,7 @@ export async function present(cluster: TestCluster, count: number): Promise<void
     const agreed = new Set(voting.map((one) => one?.configurationIndex)).size === 1;
     return (agreed && voting.length === count && voting.every((one) => one?.leader !== null)) || undefined;
   };
-  await eventually(`${count} validators`, ask, waitMs);
+  await eventually(`${count} validators`, ask);
 }
 
 /** Runs `juno` where the admin's key is. */
@@ -159,7 +160,7 @@ async function switchOff({ cluster, nodes }: MemberWalk, id: number): Promise<vo
   const process = cluster.processes[id];
   const isAdvised = async () => process?.output.includes("may be switched off") || undefined;
   if (process !== undefined) {
-    await eventually(`the advice of node ${id}`, isAdvised, waitMs);
+    await eventually(`the advice of node ${id}`, isAdvised);
     const code = await cluster.end(id, "SIGTERM");
     if (code !== 0) throw new Error(`node ${id} ended with ${code}`);
   }

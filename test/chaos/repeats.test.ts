@@ -13,7 +13,6 @@ async function breakRules(...names: readonly string[]): Promise<void> {
 }
 
 test.serial("leaders that append repeated commands: the log has them twice, but they take effect once", async (t) => {
-  t.timeout(240_000);
   await breakRules("repeats-taken");
   const report = await runKillCycles({ cycles: 1, seed: 3, allEvery: 5, note: (line) => t.log(line) });
   t.deepEqual(report.flaws, [], `kept in ${report.kept}`);
@@ -22,7 +21,6 @@ test.serial("leaders that append repeated commands: the log has them twice, but 
 });
 
 test.serial("canary: one cycle shows appliers that apply them twice", async (t) => {
-  t.timeout(240_000);
   await breakRules("repeats-taken", "repeats-applied");
   const report = await runKillCycles({ cycles: 1, seed: 3, allEvery: 5, note: (line) => t.log(line) });
   t.log(report.flaws.slice(0, 3).join("\n"));

@@ -29,7 +29,6 @@ test("seeds reach every fault of nodes and links", (t) => {
 });
 
 test("mute leader, corrupted links, kill -9, SIGSTOP, lost clients: one ledger, and a linearizable history", async (t) => {
-  t.timeout(240_000);
   const report = await runScenario(namedScenarios.quick, (line) => t.log(line), 100_000);
   t.deepEqual(report.flaws, [], `kept in ${report.kept}`);
   t.true(report.acknowledged > 20, `${report.acknowledged} acknowledged`);

@@ -3,6 +3,7 @@ import { type ConnectOptions, connect, type JunoClient } from "../../client/clie
 import { StillPending } from "../../client/job.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { RequestId } from "../../wire/types.ts";
+import { eventually } from "../eventually.ts";
 import { type Manner, startTestCluster, type TestCluster, type TestValidator, testClient } from "./test-cluster.ts";
 
 type Limits = NonNullable<ConnectOptions["limits"]>;
@@ -46,13 +47,9 @@ function at(cluster: TestCluster, i: number): TestValidator {
   return validator;
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
-
 /** Waits for all connections: commands sent earlier may go to the node that was connected first. */
 async function allConnected(client: JunoClient): Promise<void> {
-  await until(() => client.status().validators.every(({ connected }) => connected));
+  await eventually("all connections", () => client.status().validators.every(({ connected }) => connected));
 }
 
 test("a command goes to one validator only, and f+1 validators answer", async (t) => {
@@ -68,7 +65,9 @@ test("a command goes to one validator only, and f+1 validators answer", async (t
     sent.reduce((sum, count) => sum + count, 0),
     1,
   );
-  await until(() => cluster.validators.every(({ frames }) => frames.hello === 3));
+  await eventually("three hellos at each validator", () =>
+    cluster.validators.every(({ frames }) => frames.hello === 3),
+  );
 });
 
 test("one liar of four changes nothing and is identified", async (t) => {
@@ -123,7 +122,7 @@ test("commands go to the leader that f+1 validators name, although the quickest 
   await allConnected(client);
   for (const i of [1, 2, 3]) Object.assign(at(cluster, i), { leader: 3, delayMs: 10 * i });
   await client.send("CreateAccount Acct0");
-  await until(() => client.status().preferred === 3);
+  await eventually("the preference for validator 3", () => client.status().preferred === 3);
   const before = at(cluster, 2).commands;
   for (let i = 1; i <= 5; i++) await client.send(`CreateAccount Acct${i}`);
   t.is(at(cluster, 2).commands - before, 5);
@@ -156,7 +155,7 @@ test("a command repeated to all takes effect once, and its recorded answer count
   const { cluster, client } = await setUp(t, ["silent", "silent", "silent", "silent"], quick);
   await allConnected(client);
   const waiting = client.send("CreateAccount Acct1");
-  await until(() => cluster.validators.every(({ commands }) => commands > 0));
+  await eventually("a command at each validator", () => cluster.validators.every(({ commands }) => commands > 0));
   for (const validator of cluster.validators) validator.manner = "honest";
   const receipt = await waiting;
   t.is(textOf(receipt), 'Created Account: "Acct1"');
@@ -166,7 +165,10 @@ test("a command repeated to all takes effect once, and its recorded answer count
 test("commands wait until enough validators for an agreement are connected", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest);
   await Promise.all([0, 1, 2].map((i) => at(cluster, i).listener.close()));
-  await until(() => client.status().validators.filter(({ connected }) => connected).length === 1);
+  await eventually(
+    "one remaining connection",
+    () => client.status().validators.filter(({ connected }) => connected).length === 1,
+  );
   const error = await t.throwsAsync(client.send("CreateAccount Acct1", { signal: AbortSignal.timeout(350) }), {
     instanceOf: StillPending,
     message: "cancelled before anything was sent",
@@ -190,7 +192,7 @@ test("pending commands are sent again on a new connection at once", async (t) =>
   });
   await allConnected(client);
   const waiting = client.send("CreateAccount Acct1");
-  await until(() => cluster.validators.some(({ commands }) => commands > 0));
+  await eventually("a command", () => cluster.validators.some(({ commands }) => commands > 0));
   for (const validator of cluster.validators) {
     validator.manner = "honest";
     for (const connection of validator.connections) connection.close("restarted");
@@ -215,7 +217,7 @@ test("an abort frees the request's place and names it, since it may still take e
   const waiting = t.throwsAsync(client.send("CreateAccount Acct1", { signal: abort.signal }), {
     instanceOf: StillPending,
   });
-  await until(() => client.status().inFlight === 1);
+  await eventually("a command in flight", () => client.status().inFlight === 1);
   abort.abort();
   const error = await waiting;
   t.is(error?.requests.length, 1);
@@ -301,7 +303,7 @@ test("a command sent during a flood does not wait for the flood's end", async (t
   let done = 0;
   const payloads = Array.from({ length: 3000 }, () => "transfer(Acct1->Acct2, 1%1)");
   const flood = client.flood(payloads, { batched: true, onReceipt: () => done++ });
-  await until(() => done > 0);
+  await eventually("an answer", () => done > 0);
   await client.send("CreateAccount Acct1");
   t.true(done < 3000, `${done}`);
   await flood;
@@ -313,7 +315,7 @@ test("a lost connection is opened again and used", async (t) => {
   await allConnected(client);
   await client.send("CreateAccount Acct1");
   await at(cluster, 0).listener.close();
-  await until(() => client.status().validators[0]?.connected === false);
+  await eventually("the closed connection", () => client.status().validators[0]?.connected === false);
   t.is(textOf(await client.send("CreateAccount Acct2")), 'Created Account: "Acct2"');
   t.not(client.status().preferred, 1);
 });
@@ -329,7 +331,7 @@ test("closing gives up pending commands and refuses new ones", async (t) => {
   await allConnected(client);
   const waiting = client.send("CreateAccount Acct1");
   const error = t.throwsAsync(waiting, { instanceOf: StillPending, message: /may still take effect/ });
-  await until(() => client.status().inFlight === 1);
+  await eventually("a command in flight", () => client.status().inFlight === 1);
   await client.close();
   await error;
   await t.throwsAsync(client.send("CreateAccount Acct1"), { instanceOf: StillPending });
@@ -371,13 +373,13 @@ test("idleCheckMs is refused unless it is a number from 1 ms to a day", async (t
 /** Returns a validator that the client keeps, and the spare ones. The first of these gets its commands. */
 async function untilSpare(cluster: TestCluster, client: JunoClient) {
   await allConnected(client);
-  await until(() => cluster.validators.every(({ mode }) => mode === "paths"));
+  await eventually("paths from all validators", () => cluster.validators.every(({ mode }) => mode === "paths"));
   // The last two agree first.
   for (const [i, validator] of cluster.validators.entries())
     Object.assign(validator, { isBusy: true, manner: i < 2 ? "silent" : "honest" });
   await client.send("CreateAccount Acct1");
   const spare = () => cluster.validators.filter(({ mode }) => mode?.startsWith("spare"));
-  await until(() => spare().length === 2);
+  await eventually("two spare validators", () => spare().length === 2);
   for (const validator of spare()) validator.manner = "honest";
   return { kept: at(cluster, 2), spare: spare() };
 }
@@ -410,7 +412,7 @@ test("a spare leader answers again once a validator names another leader", async
   for (const validator of [kept, at(cluster, 3)]) validator.isBusy = false;
   kept.leader = kept.id;
   await client.send("CreateAccount Acct2");
-  await until(() => at(cluster, 0).mode === "paths");
+  await eventually("paths from validator 0", () => at(cluster, 0).mode === "paths");
   t.is(client.status().repeated, 0);
 });
 

@@ -119,7 +119,6 @@ const places = { abort: ["turn", ...callbacks], close: ["turn", ...callbacks], t
 for (const threads of [0, 2]) {
   for (const way of Object.keys(places)) {
     test.serial(`${way} with ${threads} signing threads: every reported end agrees with the log`, async (t) => {
-      t.timeout(240_000);
       const cluster = await startTestCluster(["honest"]);
       t.teardown(cluster.close);
       // It keeps the threads running while other clients close.

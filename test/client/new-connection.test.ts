@@ -1,6 +1,6 @@
 import test from "ava";
 import { connect } from "../../client/client.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 import { startTestCluster, testClient } from "./test-cluster.ts";
 
 test("a new connection carries all earlier commands before a later one, although the old one had carried them", async (t) => {
@@ -13,11 +13,11 @@ test("a new connection carries all earlier commands before a later one, although
   await client.send("CreateAccount first");
   validator.manner = "deaf";
   const earlier = Promise.all(client.sendMany(Array.from({ length: 100 }, (_, i) => `CreateAccount a${i}`)));
-  await waitUntil("the validator has dropped them", () => validator.commands > 100);
+  await eventually("the validator has dropped them", () => validator.commands > 100);
   const old = new Set(validator.connections);
   for (const connection of old) connection.close("broken");
   validator.manner = "honest";
-  await waitUntil("a new connection", () => [...validator.connections].some((connection) => !old.has(connection)));
+  await eventually("a new connection", () => [...validator.connections].some((connection) => !old.has(connection)));
   const later = await client.send("CreateAccount later");
   t.like(later, { index: 102 });
   await earlier;

@@ -5,6 +5,7 @@ import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { changerIdOf } from "../../wire/configuration.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { type Ended, runJuno, temporaryFolder } from "../cli/juno-process.ts";
+import { eventually } from "../eventually.ts";
 
 test("juno up makes and runs a cluster that send, status and audit work with, and ends with 0 on SIGTERM", async (t) => {
   const folder = temporaryFolder();
@@ -18,7 +19,10 @@ test("juno up makes and runs a cluster that send, status and audit work with, an
   });
   let up: Ended | undefined;
   try {
-    await Promise.race([cluster, until(async () => (await runJunoHere(["status", "--dir", dir])).code === 0)]);
+    await Promise.race([
+      cluster,
+      eventually("the node", async () => (await runJunoHere(["status", "--dir", dir])).code === 0),
+    ]);
     const sent = await runJuno(["send", "--dir", dir, "CreateAccount Acct1", "ObserveAccount Acct1"]);
     t.deepEqual(sent, { code: 0, stdout: 'Created Account: "Acct1"\nJust (0 % 1)\n', stderr: "" });
     const status = await runJuno(["status", "--dir", dir, "-o", "ndjson"]);
@@ -41,7 +45,3 @@ test("juno up makes and runs a cluster that send, status and audit work with, an
   t.is(up.code, 0);
   t.regex(up.stderr, /^Created a cluster of 1 node in .*\nStarting 1 node of .*juno repl/);
 });
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 200));
-}

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import test from "ava";
 import type { Host } from "../../bench/harness/bench-cluster.ts";
 import { makeHosts } from "../../bench/links/network-namespace.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { startSwitchedCluster } from "./switched-cluster.ts";
 
 /** The connections that a machine has opened to others, by their two ends. */

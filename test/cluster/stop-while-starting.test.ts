@@ -12,7 +12,7 @@ import { audit } from "../../ledger/audit/audit.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
 import { junoEntry } from "../e2e/cluster-processes.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
 /** A node that never ran, in a cluster of its own. */
@@ -51,7 +51,7 @@ const pipes = spawnSync("mkfifo", ["--version"]).error === undefined;
     const child = spawn(process.execPath, [junoEntry, "start", "--config", file], { stdio: "ignore" });
     const exited = once(child, "exit");
     const timer = setTimeout(() => child.kill("SIGKILL"), 60_000);
-    await waitUntil("the node locks its store", () => existsSync(`${setup.storeFile}-lock`));
+    await eventually("the node locks its store", () => existsSync(`${setup.storeFile}-lock`));
     const status = await readStatus(setup.dataFolder, 30_000);
     t.deepEqual(status.ok && status.value.starting, { applied: 0, total: 0 });
     child.kill("SIGTERM");

@@ -9,7 +9,8 @@ import type { Hosts } from "../../bench/links/network-namespace.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { junoEntry } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 export type SwitchedCluster = {
   /** Waits until the client, which sends one command after another, has had so many more answers; returns the milliseconds. */
@@ -37,7 +38,7 @@ export async function startSwitchedCluster({ hosts: machines }: Hosts): Promise<
   return {
     answered: async (more) => {
       const [before, startedAt] = [answers, performance.now()];
-      await eventually("answers", async () => answers >= before + more || undefined, 180_000);
+      await eventually("answers", async () => answers >= before + more || undefined);
       return performance.now() - startedAt;
     },
     status: async (node) => {

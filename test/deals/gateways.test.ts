@@ -15,7 +15,8 @@ import { askPartner, closeDialer } from "../../gateway/deals/partner-dialer.ts";
 import { checkDisclosure, type Deal, type DealStep, type GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, oneThread } from "../e2e/cluster-processes.ts";
+import { clusterOf, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { cases } from "../search-size.ts";
 import { filesWith, foundParties, hasText, type Organisation, organisation, untilStep } from "./three-parties.ts";
 

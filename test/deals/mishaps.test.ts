@@ -11,7 +11,7 @@ import { requestsMax } from "../../gateway/deals/limits.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { type Deal, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { blocksOf } from "../package/follow-page.ts";

@@ -11,7 +11,8 @@ import { type HttpLedger, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, junoEntry, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, junoEntry, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 export type Organisation = {
   readonly name: string;

@@ -10,7 +10,8 @@ import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, type TestCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { clusterOf, type TestCluster } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
 export const example: string = readFileSync(new URL("../../examples/key-value/store.mjs", import.meta.url), "utf8");

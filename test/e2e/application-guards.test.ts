@@ -6,7 +6,7 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { clusterIn, example, gatewayOf, initWith, juno, saved } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 
 const patient = ["--timeout", "120"];
 const single = { ...mostlyIdle, JUNO_THREADS_LAYOUT: "single" };
@@ -14,6 +14,7 @@ const single = { ...mostlyIdle, JUNO_THREADS_LAYOUT: "single" };
 /** A counter that answers queries in SQL. Any version but the first stores `since` in its migration. */
 const counter = (since?: string) => `import { randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
+import { eventually } from "../eventually.ts";
 export function create(snapshot) {
   const state = snapshot ? JSON.parse(Buffer.from(snapshot)) : { count: 0, ${since ? "since: 0" : ""} };
   ${since ? `state.since ??= ${since};` : ""}
@@ -25,7 +26,6 @@ export function create(snapshot) {
 }`;
 
 test.serial("the trial refuses a migration that reads the clock, randomness or its machine", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(2, counter());
   const cluster = clusterIn(t, dir);
   for (const node of [0, 1]) cluster.start(node, single);
@@ -48,7 +48,6 @@ test.serial("the trial refuses a migration that reads the clock, randomness or i
 });
 
 test.serial("an endless SQL query is refused after one restart", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, counter());
   const cluster = clusterIn(t, dir);
   cluster.start(0, single);
@@ -69,7 +68,6 @@ test.serial("an endless SQL query is refused after one restart", async (t) => {
 });
 
 test.serial("an object of the SDK reads after a recovery that has lost entries", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, example);
   const old = clusterIn(t, dir);
   old.start(0, single);

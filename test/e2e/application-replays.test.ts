@@ -8,8 +8,9 @@ import { controlPath } from "../../cluster/status/control-path.ts";
 import { serveControl } from "../../cluster/status/serve-control.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
+import { eventually } from "../eventually.ts";
 import { clusterIn, initWith, juno, saved } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 
 /** Books `NAME AMOUNT` at its rate. The result does not show the rate. */
 const points = (rate, migration = "") => `export function create(snapshot) {
@@ -30,7 +31,6 @@ const patient = ["--timeout", "120"];
 const single = { ...mostlyIdle, JUNO_THREADS_LAYOUT: "single" };
 
 test.serial("a file replaces only the version that is named", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, points(1));
   const cluster = clusterIn(t, dir);
   cluster.start(0, { ...single, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
@@ -67,7 +67,6 @@ test.serial("a file replaces only the version that is named", async (t) => {
 });
 
 test.serial("a replay fails if a migration fails only there", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, points(1));
   const second = saved(dir, "2.mjs", points(2, 'if (globalThis.isOldEngine) throw new Error("no such method");'));
   const cluster = clusterIn(t, dir);
@@ -101,7 +100,6 @@ test.serial("a replay fails if a migration fails only there", async (t) => {
 });
 
 test.serial("different states above 10 MB make status fail, and missing hashes never look equal", async (t) => {
-  t.timeout(300_000);
   const source = points(1).replace(
     "JSON.stringify(state))",
     '(JSON.stringify(state) + (process.env.GAP ?? "")).padEnd(11e6))',
@@ -126,7 +124,6 @@ test.serial("different states above 10 MB make status fail, and missing hashes n
 });
 
 test.serial("status shows a node that its own request for a hash keeps busy", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, points(1));
   clusterIn(t, dir);
   const data = join(dir, "node0/data");
@@ -146,7 +143,6 @@ test.serial("status shows a node that its own request for a hash keeps busy", as
 });
 
 test.serial("status takes no large snapshot while commands come", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(2, points(1));
   clusterIn(t, dir);
   const asked = [];

@@ -10,6 +10,7 @@ import { readNodeConfig } from "../../config/node-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { checkReceipt } from "../../sdk/check-receipt.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { eventually } from "../eventually.ts";
 import {
   clusterIn,
   example,
@@ -21,7 +22,7 @@ import {
   untilLogged,
   untilPage,
 } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
 /** A counter whose results and snapshots name its version. It reads no snapshot of a later one. */
@@ -58,7 +59,6 @@ function moveAway(dir: string, name: string): string {
 }
 
 test.serial("versions change under load and kill -9; restarts, new members, backups and receipts follow", async (t) => {
-  t.timeout(600_000);
   const dir = await initWith(4, counter(1));
   const killing =
     'if (from === 1 && process.env.DOOMED && (globalThis.calls = (globalThis.calls ?? 0) + 1) === 5) process.kill(process.pid, "SIGKILL");';
@@ -149,18 +149,14 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   t.regex(await juno(t, 2, dir, ...replay, ...each("--application", files.slice(0, 3))), /name it with --application/);
   t.regex(await juno(t, 0, dir, ...replay, ...each("--application", files)), new RegExp(backedUp));
 
-  await eventually(
-    "pruned logs",
-    async () => {
-      await write(1000);
-      await cluster.agreement();
-      return (
-        (await Promise.all([0, 1, 2, 3].map(cluster.status))).every((status) => (status?.logFrom ?? 0) > 1500) ||
-        undefined
-      );
-    },
-    300_000,
-  );
+  await eventually("pruned logs", async () => {
+    await write(1000);
+    await cluster.agreement();
+    return (
+      (await Promise.all([0, 1, 2, 3].map(cluster.status))).every((status) => (status?.logFrom ?? 0) > 1500) ||
+      undefined
+    );
+  });
   // It begins with a snapshot of the third version, and never needs the second.
   const newcomer = moveAway(dir, "node4");
   cluster.start(4, { ...settings, JUNO_NODE_APPLICATION: join(newcomer, "application.mjs") });
@@ -238,7 +234,6 @@ test.serial("status takes no snapshot, slow commands are reported, and a replace
 });
 
 test.serial("a gateway waits for its checkpoint's version, and scripts get the hash of a small state", async (t) => {
-  t.timeout(300_000);
   const dir = await initWith(1, counter(1));
   const cluster = clusterIn(t, dir);
   cluster.start(0, { ...mostlyIdle, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });

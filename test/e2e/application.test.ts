@@ -10,8 +10,9 @@ import { readStatus } from "../../cluster/status/read-status.ts";
 import { checkReceipt } from "../../sdk/check-receipt.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { eventually } from "../eventually.ts";
 import { clusterIn, example, gatewayOf, initWith, juno, saved, untilLogged } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
 /** Reading a snapshot takes as long as the environment says. */
@@ -112,16 +113,12 @@ test.serial(
     const leader = await cluster.leader();
     await Promise.all([write(), cluster.end(leader, "SIGKILL")]);
     const odd = cluster.start(leader, { ...pruning, ODD_TEXT: "gone" });
-    await eventually(
-      "pruned logs",
-      async () => {
-        await write();
-        await cluster.agreement();
-        const all = await Promise.all([0, 1, 2, 3].map(cluster.status));
-        return all.every((status) => (status?.logFrom ?? 0) > 100) || undefined;
-      },
-      180_000,
-    );
+    await eventually("pruned logs", async () => {
+      await write();
+      await cluster.agreement();
+      const all = await Promise.all([0, 1, 2, 3].map(cluster.status));
+      return all.every((status) => (status?.logFrom ?? 0) > 100) || undefined;
+    });
     cluster.start(4, { ...pruning, LOAD_MS: "3000" });
     await juno(t, 0, dir, "member", "add", card, "--timeout", "0");
     await untilLogged(cluster, 4, /starting again with the state of other nodes/);

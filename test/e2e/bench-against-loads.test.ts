@@ -6,7 +6,6 @@ import { leftNothing } from "./bench-measured.ts";
 import { benchFolders, runBenchHere } from "./bench-process.ts";
 
 async function compared(t: ExecutionContext, line: string) {
-  t.timeout(600_000);
   const folders = benchFolders(t);
   const flags = ["--quick", "--workload", "demo", "--against", ".", "--out", folders.out];
   const { code, stdout, stderr } = await runBenchHere(folders, [...line.split(" "), ...flags]);

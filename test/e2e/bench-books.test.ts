@@ -4,7 +4,6 @@ import { benchBooks } from "../../bench/books.ts";
 import { runHere } from "../cli/juno-here.ts";
 
 test("bench books imports both books, reads their statements, and judges the ratios that it prints", async (t) => {
-  t.timeout(300_000);
   const { code, stdout, stderr } = await runHere(async (context) => {
     await benchBooks.call(context, { nodes: 1, postings: 20, runs: 1 });
     return Number(context.process.exitCode ?? 0);

@@ -19,7 +19,6 @@ const everyFourth = `${setup} let count = 0;
   export const next = () => \`AdjustAccount \${count++ % 4 === 0 ? "Nobody" : "Ann"} 1%1\`;`;
 
 async function run(t: ExecutionContext, source: string, line: string, runner = runBenchHere) {
-  t.timeout(600_000);
   const folders = benchFolders(t);
   const workload = join(folders.temporary, "..", "load.mjs");
   writeFileSync(workload, source);

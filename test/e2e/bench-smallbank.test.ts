@@ -67,7 +67,6 @@ const edges = [
 ];
 
 test("every result and all balances are those of the model", async (t) => {
-  t.timeout(300_000);
   const accounts = 60;
   const { signal } = new AbortController();
   await using cluster = await startBenchCluster({ nodes: 1, engine: "simd", set: [], signal });

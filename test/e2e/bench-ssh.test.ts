@@ -8,10 +8,10 @@ import { stringify } from "smol-toml";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { makeHosts, namespacesObstacle } from "../../bench/links/network-namespace.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
+import { eventually } from "../eventually.ts";
 import { isLongForm } from "../search-size.ts";
 import { benchFolders, processesOf, runBench } from "./bench-process.ts";
 import { oneOf } from "./bench-run-file.ts";
-import { eventually } from "./cluster-processes.ts";
 
 const sshd = "/usr/sbin/sshd";
 const canRun = existsSync(sshd) && spawnSync("ssh", ["-V"]).status === 0 && namespacesObstacle() === undefined;

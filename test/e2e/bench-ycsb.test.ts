@@ -17,7 +17,6 @@ test("a mix has its share of reads, and prefers the first records", (t) => {
 });
 
 test("every read of the default mix finds its record", async (t) => {
-  t.timeout(300_000);
   const load = "--application examples/key-value/store.mjs --workload examples/key-value/ycsb.mjs";
   const { rows } = await measured(t, `flood --quick --nodes 1 --keys 2 --runs 1 --commands 1000 ${load}`);
   const share = oneOf(rows, "share of queries");

@@ -4,12 +4,11 @@ import type { JunoClient } from "../../client/client.ts";
 import { linkOf, openClusterLinks } from "../chaos/cluster-links.ts";
 import type { LinkProxy } from "../chaos/link-proxy.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
 import { startTwoFaced } from "./two-faced-validator.ts";
 
 const nodes = [0, 1, 2, 3];
-/** On a busy machine, the start of a node alone can take more than a minute. */
-const waitMsMax = 300_000;
 
 type Linked = { readonly cluster: TestCluster; readonly between: (a: number, b: number) => LinkProxy[] };
 
@@ -36,7 +35,7 @@ async function commitEverywhere(t: ExecutionContext, cluster: TestCluster, clien
   }
   for (const node of nodes.filter((id) => cluster.processes[id] !== undefined)) {
     const hasApplied = async () => ((await cluster.status(node))?.appliedIndex ?? 0) >= index || undefined;
-    await eventually(`node ${node} to apply entry ${index}`, hasApplied, waitMsMax);
+    await eventually(`node ${node} to apply entry ${index}`, hasApplied);
   }
 }
 
@@ -70,7 +69,7 @@ test.serial("nodes restart one after the other next to a link that drops all byt
     await cluster.end(node, "SIGTERM");
     await commitEverywhere(t, cluster, client);
     cluster.start(node, oneThread);
-    await eventually(`node ${node} to start`, () => cluster.status(node), waitMsMax);
+    await eventually(`node ${node} to start`, () => cluster.status(node));
   }
   await commitEverywhere(t, cluster, client);
 });
@@ -117,7 +116,7 @@ test.serial(
     const others = nodes.filter((node) => node !== first);
     for (const node of others) {
       const hasEntered = async () => ((await cluster.status(node))?.term ?? 0) > term || undefined;
-      await eventually(`node ${node} to enter the next term`, hasEntered, waitMsMax);
+      await eventually(`node ${node} to enter the next term`, hasEntered);
     }
     for (const node of others) await cluster.end(node, "SIGTERM");
     const [cutOff, hub] = others;

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import test from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
-import { eventually, makeCluster, mostlyIdle, type TestCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster, mostlyIdle, type TestCluster } from "./cluster-processes.ts";
 import { prepare } from "./saturating-loads.ts";
 
 function dataOf({ layout }: TestCluster, node: number): string {

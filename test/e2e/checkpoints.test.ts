@@ -15,10 +15,11 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import { flawOfSnapshotCertificate, readSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { editCheckpoint } from "../ledger/edit-checkpoint.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import { httpOf } from "./application-cluster.ts";
-import { eventually, importing, makeCluster, rareHeartbeats } from "./cluster-processes.ts";
+import { importing, makeCluster, rareHeartbeats } from "./cluster-processes.ts";
 
 const every = { ...rareHeartbeats, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "200" };
 

@@ -3,7 +3,8 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { audit, type CommittedCommand } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, type TestCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import type { TestCluster } from "./cluster-processes.ts";
 
 /**
  * The clients' commands in a running node's audited log, once all nodes agree. Validators add reports at any time, so the commit index

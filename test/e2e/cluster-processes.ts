@@ -17,6 +17,7 @@ import { readClientIdentity } from "../../config/identity.ts";
 import { layouts } from "../../config/layouts.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
+import { eventually } from "../eventually.ts";
 
 export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 
@@ -87,9 +88,8 @@ export function clusterOf(layout: ClusterLayout): TestCluster {
     start: (node, more = {}, entry = junoEntry) => start(state, node, more, entry),
     end: (node, signal) => end(state, node, signal),
     status: (node) => status(state, node, 20_000),
-    leader: () => eventually("a leader", () => leader(state)),
-    agreement: () =>
-      eventually("agreement of all nodes", () => agreement(state)).catch((error) => explain(state, error)),
+    leader: () => whileAllRun(state, "a leader", leader),
+    agreement: () => whileAllRun(state, "agreement of all nodes", agreement),
     client: (number = 0) => connectClient(layout, number),
     dispose: async () => {
       await Promise.all(processes.map((one, node) => (one === undefined ? undefined : end(state, node, "SIGKILL"))));
@@ -169,12 +169,19 @@ async function agreement(state: State): Promise<NodeStatus | undefined> {
   return idle && rest.every((one) => key(one) === key(first)) ? first : undefined;
 }
 
-/** Adds the last words of each node to the error. */
-function explain({ processes }: State, error: Error): never {
-  const lines = processes.map(
-    (one, node) => `node ${node}, exit code ${one?.child.exitCode}: ${one?.output.slice(-800)}`,
-  );
-  throw new Error([error.message, ...lines].join("\n"));
+/** Throws if a node has ended by itself, since the wait would then never end. */
+function whileAllRun<T>(state: State, what: string, ask: (state: State) => Promise<T | undefined>): Promise<T> {
+  const explained = (): string => {
+    const lines = state.processes.map(
+      (running, node) => `node ${node}, exit code ${running?.child.exitCode}: ${running?.output.slice(-800)}`,
+    );
+    return [what, ...lines].join("\n");
+  };
+  return eventually(explained, () => {
+    if (state.processes.some((running) => running !== undefined && running.child.exitCode !== null))
+      throw new Error(`a node has ended during the wait for ${explained()}`);
+    return ask(state);
+  });
 }
 
 async function connectClient(layout: ClusterLayout, number: number): Promise<JunoClient> {
@@ -186,17 +193,4 @@ async function connectClient(layout: ClusterLayout, number: number): Promise<Jun
   const tls = config.value.tls && readTls(config.value.tls);
   const secured = tls?.ok ? { tls: tls.value } : {};
   return connect({ genesis, client: config.value.client.id, secretSeed, urls: config.value.nodes, ...secured });
-}
-
-/** Asks again and again until there is an answer; throws after a generous time, since machines under test are slow. */
-export async function eventually<T>(what: string, ask: () => Promise<T | undefined>, withinMs = 60_000): Promise<T> {
-  const startedAt = Date.now();
-  for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
-    const waitedMs = Date.now() - startedAt;
-    if (waitedMs > withinMs) throw new Error(`waited ${withinMs} ms for ${what}`);
-    // A status costs a node some milliseconds, so long waits ask less often.
-    await new Promise((resolve) => setTimeout(resolve, Math.min(100 + waitedMs / 8, 500)));
-  }
 }

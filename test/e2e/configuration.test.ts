@@ -18,8 +18,9 @@ import { consentInput, encodeChange, possessionInput, type Step } from "../../wi
 import { changerIdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Genesis } from "../../wire/types.ts";
+import { eventually } from "../eventually.ts";
 import { clientsEntries } from "./clients-entries.ts";
-import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
+import { makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
 import { changeAndKill, startWatched, switchSteps } from "./switch-steps.ts";
 
 type Context = { cluster: TestCluster; genesis: Genesis; admin: JunoClient; client: JunoClient };

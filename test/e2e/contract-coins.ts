@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno } from "../cli/juno-process.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { type AskStore, alice, bank, cluster, juno } from "./contract-cluster.ts";
 
 const fileOf = (name: string): string => fileURLToPath(new URL(`../../hopper/${name}`, import.meta.url));

@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { openDatabase } from "../../ledger/sqlite.ts";
+import { eventually } from "../eventually.ts";
 import { startConfigured, writeConfig } from "../gateway/configured-gateway.ts";
-import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { makeCluster, oneThread } from "./cluster-processes.ts";
 
 test("a node stops and records the index when it reads a damaged entry for a gateway", async (t) => {
   const cluster = await makeCluster(1, 2);

@@ -5,7 +5,8 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
-import { eventually, rareTicks } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { rareTicks } from "./cluster-processes.ts";
 
 const demo = fileURLToPath(new URL("../../scripts/demo.sh", import.meta.url));
 

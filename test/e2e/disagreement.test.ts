@@ -4,10 +4,11 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import { clusterIn, httpOf, initWith, juno, saved, untilLogged, untilPage } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
 /** `keep N` puts character N of the variable MACHINE into the state, and `say N` into the result. */
@@ -27,7 +28,6 @@ const all = [0, 1, 2, 3];
 const differs = /state at index \d+ differs/;
 
 test.serial("splits of 1:1:1:1, 2:2 and 3:1 are reported, and end when the odd machines are corrected", async (t) => {
-  t.timeout(600_000);
   const dir = await initWith(4, source);
   const cluster = clusterIn(t, dir);
   const start = async (node: number, MACHINE: string): Promise<void> => {

@@ -8,10 +8,11 @@ import { findCluster } from "../../config/files/cluster-layout.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
+import { eventually } from "../eventually.ts";
 import { startShared } from "../processes/shared-process.ts";
 import { testWith, unpackReleased } from "../upgrades/released.ts";
 import { lastRelease } from "../upgrades/releases.ts";
-import { clusterOf, eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { clusterOf, makeCluster, oneThread } from "./cluster-processes.ts";
 
 type Budget = { readonly minAvailable?: number; readonly maxUnavailable?: number };
 

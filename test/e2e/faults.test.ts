@@ -8,9 +8,9 @@ import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 import { clientsEntries } from "./clients-entries.ts";
-import { eventually, importing, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
+import { importing, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
 let client: JunoClient;
@@ -107,7 +107,7 @@ function startFlood(): { readonly goesOn: () => Promise<unknown>; readonly end: 
     // The round that is under way may have been committed before.
     goesOn: () => {
       const wanted = rounds + 2;
-      return Promise.race([flooding, waitUntil("the flood goes on", () => rounds >= wanted)]);
+      return Promise.race([flooding, eventually("the flood goes on", () => rounds >= wanted)]);
     },
     end: () => {
       isEnded = true;

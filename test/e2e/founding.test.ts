@@ -16,7 +16,8 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { clusterOf, eventually, oneThread } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { clusterOf, oneThread } from "./cluster-processes.ts";
 
 const names = ["east", "north", "south", "west"];
 

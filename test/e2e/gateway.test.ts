@@ -5,8 +5,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
+import { eventually } from "../eventually.ts";
 import { jsonOf } from "../gateway/answers.ts";
-import { eventually, junoEntry } from "./cluster-processes.ts";
+import { junoEntry } from "./cluster-processes.ts";
 
 const commands = 60;
 

@@ -7,8 +7,9 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
+import { eventually } from "../eventually.ts";
 import { clientsEntries } from "./clients-entries.ts";
-import { eventually, makeCluster } from "./cluster-processes.ts";
+import { makeCluster } from "./cluster-processes.ts";
 
 /** nng's hello, for PUSH and PAIR0. */
 const hello = (protocol: number): Buffer => Buffer.from([0, 0x53, 0x50, 0, 0, protocol, 0, 0]);

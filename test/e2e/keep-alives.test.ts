@@ -14,13 +14,13 @@ import { sha256 } from "../../pools/sha256.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { keepAlive } from "../../wire/keep-alive.ts";
-import { eventually, makeCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster } from "./cluster-processes.ts";
 import { openRawClient } from "./raw-client.ts";
 import { watchLinks } from "./watch-links.ts";
 
 for (const layout of ["single", "spread"]) {
   test(`in ${layout}, the library gets keep-alives, and a client that has not asked gets none`, async (t) => {
-    t.timeout(180_000);
     const cluster = await makeCluster(2, 2);
     t.teardown(cluster.dispose);
     let keepAlives = 0;
@@ -54,7 +54,6 @@ async function watchedMember(t, { config: file }) {
 }
 
 test("relayed clients and followers of the log get keep-alives too", async (t) => {
-  t.timeout(180_000);
   const cluster = await makeCluster(2, 3);
   t.teardown(cluster.dispose);
   const [gateway, caller, follower] = await Promise.all(cluster.layout.clients.map((files) => watchedMember(t, files)));

@@ -17,9 +17,10 @@ import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { eventually } from "../eventually.ts";
 import { isLongForm } from "../search-size.ts";
 import { httpOf, juno, saved } from "./application-cluster.ts";
-import { clusterOf, eventually, type TestCluster } from "./cluster-processes.ts";
+import { clusterOf, type TestCluster } from "./cluster-processes.ts";
 import { makeLaterNode, must } from "./member-changes.ts";
 import { type Load, ledgerTime, loads, prepare } from "./saturating-loads.ts";
 

@@ -7,9 +7,10 @@ import { connect } from "../../client/index.ts";
 import { renderStatusTable } from "../../cluster/status/status-table.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { eventually } from "../eventually.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import { httpOf, untilPage } from "./application-cluster.ts";
-import { eventually, importing, makeCluster, oneThread } from "./cluster-processes.ts";
+import { importing, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const yearMs = 365 * 86_400_000;
 const readTime = { module: "watch", command: "time", args: {} };

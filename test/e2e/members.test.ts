@@ -15,7 +15,8 @@ import {
   running,
   startWalk,
 } from "../chaos/member-walk.ts";
-import { eventually, oneThread } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { oneThread } from "./cluster-processes.ts";
 
 // Nodes inherit it. configuration.test.ts changes the members with a thread for each actor.
 Object.assign(process.env, oneThread);

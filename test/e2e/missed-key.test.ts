@@ -1,7 +1,8 @@
 /** `juno keys rotate` replaces a node's key file as soon as the others have the change. The node itself may be behind at that moment. */
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster, oneThread } from "./cluster-processes.ts";
 
 test("a running node that has missed the change of its key learns of it with the replaced file", async (t) => {
   const cluster = await makeCluster(4, 1, 1);
@@ -19,6 +20,6 @@ test("a running node that has missed the change of its key learns of it with the
   for (const node of others) await cluster.end(node, "SIGTERM");
   for (const node of others) cluster.start(node, oneThread);
   behind.child.kill("SIGCONT");
-  await eventually("its restart", async () => behind.output.includes("with the node's new key") || undefined, 20_000);
+  await eventually("its restart", async () => behind.output.includes("with the node's new key") || undefined);
   t.truthy(await cluster.agreement());
 });

@@ -7,9 +7,10 @@ import test from "ava";
 import { behindMs } from "../../consensus/catch-up/limits.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { isLogRequest, startShop } from "../gateway/shop.ts";
-import { eventually, junoEntry } from "./cluster-processes.ts";
+import { junoEntry } from "./cluster-processes.ts";
 
 const notes = `
 data Note = Note { text : Text }
@@ -43,7 +44,7 @@ for (const fault of ["close", "drop"] as const)
 
       proxy.cut(fault);
       await owner.call("notes", 'note("new")');
-      await eventually("the warning", async () => /reaches 0 of 4/.exec(await warningOf()) ?? undefined, 120_000);
+      await eventually("the warning", async () => /reaches 0 of 4/.exec(await warningOf()) ?? undefined);
       const refusal = { status: 503, code: "behind" };
       const reads = ["accounts", "modules", "members", "tables/notes.notes", "books", "books/trade/balances"];
       const verbs = [

@@ -1,11 +1,11 @@
 /** Seeded mixes of upgrades, new keys and calls, compared with a model. The callers stay connected, but they lag, pause or hear nothing. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
+import { eventually } from "../eventually.ts";
 import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../gateway/replace-key.ts";
 import { priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
 import fc from "../properties.ts";
 import { cases, searchSeed } from "../search-size.ts";
-import { eventually } from "./cluster-processes.ts";
 
 type Versions = { readonly shop: number; readonly imported: number };
 

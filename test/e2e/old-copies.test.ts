@@ -5,8 +5,8 @@ import test from "ava";
 import { StillPending } from "../../client/index.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { isLogRequest, priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
-import { eventually } from "./cluster-processes.ts";
 
 const byFunctions = "pay(supplier(), price())";
 const paymentOf = (version: number) => [supplierOf(version), String(priceOf(version))];

@@ -17,9 +17,10 @@ import { openGateway } from "../../sdk/http.ts";
 import { GatewayError, openLedger, type SendOptions, StillPending, signCall } from "../../sdk/index.ts";
 import type { Effect, PublishedModule } from "../../sdk/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
-import { eventually, junoEntry, makeCluster, oneThread } from "./cluster-processes.ts";
+import { junoEntry, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const seed = Number(process.env.PAYMENTS_SEED ?? 1);
 const rounds = Number(process.env.PAYMENTS_ROUNDS ?? 1);
@@ -113,7 +114,7 @@ const count = (effect: Effect): number => [...told.values()].filter((one) => one
 
 async function waitForMore(effect: Effect, more: number): Promise<void> {
   const wanted = count(effect) + more;
-  await eventually(`${more} more answers "${effect}"`, async () => count(effect) >= wanted || undefined, 120_000);
+  await eventually(`${more} more answers "${effect}"`, async () => count(effect) >= wanted || undefined);
 }
 
 const proxySaid = (status: number): number =>
@@ -158,7 +159,6 @@ if (!hasNginx) console.log("payments through a proxy are not tested: nginx is no
 (hasNginx ? test : test.skip)(
   "each payment happened as its caller was told, and the mirror equals the state",
   async (t) => {
-    t.timeout(rounds * 400_000);
     for (const node of cluster.layout.nodes.keys()) startNode(node);
     writeFileSync(join(dir, "gateway.toml"), `[gateway]\nlisten = "${listen}"\nclient = "client1/config.toml"\n`);
     const gateway = { now: startGateway() };
@@ -167,13 +167,10 @@ if (!hasNginx) console.log("payments through a proxy are not tested: nginx is no
     t.teardown(() => void stop());
     await using client = await connect(join(dir, "client0/config.toml"));
     for (const command of bank.founding) await client.sendAll([command], { signal: AbortSignal.timeout(120_000) });
-    const money = await eventually(
-      "the gateway",
-      () =>
-        openGateway(url, undefined)
-          .json<PublishedModule>("/v1/modules/std/money")
-          .catch(() => undefined),
-      120_000,
+    const money = await eventually("the gateway", () =>
+      openGateway(url, undefined)
+        .json<PublishedModule>("/v1/modules/std/money")
+        .catch(() => undefined),
     );
     const books = join(dir, "books.sqlite");
     await juno("mirror", books, "--gateway", listen, "--once");

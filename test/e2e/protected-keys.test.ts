@@ -51,7 +51,6 @@ test.serial("a key file is replaced only by one that opens again", async (t) => 
 });
 
 test.serial("members run with encrypted keys, and rotation keeps them encrypted", async (t) => {
-  t.timeout(120_000);
   writeFileSync(at("passphrase"), "grüne Äpfel\n");
   for (const name of ["node0", "client0", "admin0"]) {
     const config = `${name}/config.toml`;
@@ -73,7 +72,6 @@ test.serial("members run with encrypted keys, and rotation keeps them encrypted"
 });
 
 test.serial("a recovery keeps the keys of clients and admins encrypted, and warns of the nodes'", async (t) => {
-  t.timeout(120_000);
   const successor = join(temporaryFolder(t), "successor");
   await inCluster(t, 0, "backup", "node0", at("backup.sqlite"));
   await cluster.end(0, "SIGTERM");
@@ -97,7 +95,6 @@ withOpenssl("OpenSSL opens the keys, and accepts the certificates in its strict 
 });
 
 test.serial("the authority is renewed, and then replaced, while the node runs", async (t) => {
-  t.timeout(120_000);
   const connects = async () => {
     // The node reads its files at most once a second.
     await sleep(1_100);
@@ -123,7 +120,6 @@ test.serial("the authority is renewed, and then replaced, while the node runs", 
 });
 
 withModule("an admin and an end user sign in SoftHSM, by the program of the page", async (t) => {
-  t.timeout(120_000);
   mkdirSync(at("tokens"));
   writeFileSync(at("softhsm.conf"), `directories.tokendir = ${at("tokens")}\n`);
   const variables = `SOFTHSM2_CONF=${at("softhsm.conf")} MODULE=${softHsm} PIN=1234`;

@@ -10,7 +10,8 @@ import { type RunningGateway, startGateway } from "../../gateway/start-gateway.t
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, makeCluster, mostlyIdle } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { clusterOf, makeCluster, mostlyIdle } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 import { moveArchives } from "./move-archives.ts";
 
@@ -66,13 +67,10 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   );
   await early.stop();
   const prunedTo = (node: number, index: number): Promise<true> =>
-    eventually(`node ${node} to prune its log up to ${index}`, async () => {
-      const { logFrom = 1 } = (await cluster.status(node)) ?? {};
-      return logFrom > index || undefined;
-    }).catch((error) => {
-      t.log(readdirSync(join(dir, `node${node}/data`)), cluster.processes[node]?.output);
-      throw error;
-    });
+    eventually(
+      () => `node ${node} to prune its log up to ${index}: ${cluster.processes[node]?.output.slice(-2000)}`,
+      async () => ((await cluster.status(node))?.logFrom ?? 1) > index,
+    );
   await flood(1000);
   await Promise.all([1, 2, 3].map((node) => prunedTo(node, 500)));
   t.is((await cluster.status(0))?.logFrom, 1);

@@ -58,7 +58,6 @@ function forgedProof({ certificate, configuration: _, ...proof }: Proof): Proof 
 }
 
 test.serial("three validators: one may crash, none may lie, and receipts have two signatures", async (t) => {
-  t.timeout(240_000);
   for (const node of [0, 1, 2]) cluster.start(node, mostlyIdle);
   await juno(t, 0, "send", "CreateAccount A", "--timeout", "120");
   await juno(t, 0, ...query, "--receipt", at("early.json"));
@@ -110,7 +109,6 @@ test.serial("the first validator cannot sign for the time of the configuration t
 test.serial(
   "with four validators, juno verify refuses the first one's signature next to the configuration",
   async (t) => {
-    t.timeout(240_000);
     cluster.start(cluster.processes.indexOf(undefined), mostlyIdle);
     await juno(t, 0, "member", "card", "--host", "127.0.0.1", "--base-port", "0");
     const grown = clusterOf(accepted(findCluster(dir)));

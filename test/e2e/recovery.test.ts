@@ -12,7 +12,8 @@ import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { type Ended, runJuno } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { clusterOf, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const { verify } = await loadEngine("simd");
 

@@ -5,9 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../gateway/replace-key.ts";
 import { startShop } from "../gateway/shop.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 
 const echo = "table seen : Principal => Nat\ncommand echo (who : Principal) =\n  put seen[who] = 1\n  who\n";
 const call = { module: "echo", command: "echo", args: { who: "@client4" } };

@@ -1,7 +1,8 @@
 /** The rolling restart of docs/operating/deploying.md, under load: each node stops as soon as the one before is ready. */
 import test from "ava";
+import { eventually } from "../eventually.ts";
 import { httpOf } from "./application-cluster.ts";
-import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { makeCluster, oneThread } from "./cluster-processes.ts";
 
 const transfer = "transfer(a->b, 1%1)";
 const missedCount = 16_000;
@@ -14,7 +15,6 @@ test("a restarted node is ready only when it has the entries that it missed, and
     eventually(
       `node ${node} to be ready`,
       async () => (await fetch(`${httpOf(cluster, node)}/readyz`).catch(() => undefined))?.ok || undefined,
-      120_000,
     );
   for (const node of [0, 1, 2, 3]) cluster.start(node, oneThread);
   const leader = await cluster.leader();

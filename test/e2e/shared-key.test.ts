@@ -5,7 +5,6 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { makeCluster, oneThread, rareTicks } from "./cluster-processes.ts";
 
 test("each of twelve senders of equal payments gets its own results, or errors whose effect is true", async (t) => {
-  t.timeout(180_000);
   const cluster = await makeCluster(4);
   t.teardown(cluster.dispose);
   for (const node of [0, 1, 2, 3]) cluster.start(node, { ...oneThread, ...rareTicks });

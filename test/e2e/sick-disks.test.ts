@@ -9,9 +9,10 @@ import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
+import { eventually } from "../eventually.ts";
 import { builtShim, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
-import { clusterOf, eventually, junoEntry, oneThread, rareTicks } from "./cluster-processes.ts";
+import { clusterOf, junoEntry, oneThread, rareTicks } from "./cluster-processes.ts";
 
 const shim = builtShim("failing-calls.c");
 const withShim = shim === undefined ? test.skip : test;
@@ -89,7 +90,6 @@ async function patient(t: ExecutionContext, kind: keyof typeof table) {
 
 for (const kind of ["node", "gateway"] as const)
   withShim(`each part of a ${kind} recovers, says that it is sick, or ends with an error`, async (t) => {
-    t.timeout(240_000);
     const { url, fault, log, start, write } = await patient(t, kind);
     const until = (what: string, holds: () => Promise<boolean>) =>
       eventually(what, async () => (await holds()) || undefined);

@@ -5,7 +5,6 @@ import { measureStalls, shim } from "../chaos/stalled-disks.ts";
 const withShim = shim === undefined ? test.skip : test;
 
 withShim("terms do not go on while one, two or four real nodes wait for their disks", async (t) => {
-  t.timeout(240_000);
   const stalls = [1, 2, 4].map((count) => ({ count, seconds: count === 1 ? 1 : 14 }));
   for await (const { count, terms, isAnswered } of measureStalls(stalls)) {
     t.is(isAnswered, count === 1, `${count} stalled`);

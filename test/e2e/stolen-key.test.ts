@@ -2,7 +2,8 @@
 import test from "ava";
 import type { LogIndex, RequestId } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, makeCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster } from "./cluster-processes.ts";
 import { openRawClient } from "./raw-client.ts";
 
 test("after the highest request number and `keys rotate --stolen` the new key works, also after a restart", async (t) => {

@@ -8,7 +8,7 @@ import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 async function newCluster(t: ExecutionContext): Promise<string> {
   const dir = join(temporaryFolder(t), "cluster");

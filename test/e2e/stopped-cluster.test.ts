@@ -6,9 +6,9 @@ import { briefs } from "../../cli/verb-list.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { dealScopes } from "../../gateway/callers/scopes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, tokenFor } from "../gateway/configured-gateway.ts";
 import { startShop } from "../gateway/shop.ts";
-import { eventually } from "./cluster-processes.ts";
 
 /** A verb, its arguments, and its exit codes with and without a running gateway. `./` is the cluster's folder. */
 const table: readonly (readonly [verb: string, args: string, withGateway: number, without: number])[] = [

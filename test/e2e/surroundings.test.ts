@@ -9,8 +9,9 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { eventually } from "../eventually.ts";
 import { clusterIn, initWith, saved, untilLogged } from "./application-cluster.ts";
-import { eventually, importing, junoEntry, mostlyIdle } from "./cluster-processes.ts";
+import { importing, junoEntry, mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
 
 const onLinux = process.platform === "linux" ? test.serial : test.serial.skip;
@@ -33,7 +34,6 @@ export function create(snapshot) {
 }`;
 
 async function talkerIn(t: ExecutionContext) {
-  t.timeout(300_000);
   const cluster = clusterIn(t, await initWith(1, talker));
   return { cluster, config: cluster.layout.nodes[0]?.config ?? "" };
 }

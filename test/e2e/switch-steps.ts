@@ -4,8 +4,9 @@
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "../eventually.ts";
 import type { TestCluster } from "./cluster-processes.ts";
-import { eventually, importing } from "./cluster-processes.ts";
+import { importing } from "./cluster-processes.ts";
 
 /** In the order in which a node usually gets there. */
 export const switchSteps = [

@@ -5,11 +5,11 @@ import { connect } from "../../client/index.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { clusterOf, eventually, mostlyIdle } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { clusterOf, mostlyIdle } from "./cluster-processes.ts";
 import { watchLinks } from "./watch-links.ts";
 
 test("with timeoutScale, a leader that pauses for five seconds stays, and nobody repeats or dials again", async (t) => {
-  t.timeout(360_000);
   const options = { dir: temporaryFolder(t), nodes: 4, clients: 1, basePort: 0, threads: 1, timeoutScale: 60 };
   const layout = accepted(await initCluster(options));
   const client = layout.clients[0] ?? t.fail();

@@ -10,7 +10,8 @@ import { checkProof, checkReceipt, type Entry, openLedger } from "../../sdk/inde
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster, oneThread } from "./cluster-processes.ts";
 
 const cluster = await makeCluster(4, 2, 1);
 const { dir } = cluster.layout;

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 const checkout = fileURLToPath(new URL("../..", import.meta.url));
 

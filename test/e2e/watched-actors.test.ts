@@ -7,7 +7,8 @@ import { metricsText } from "../../cluster/http/metrics.ts";
 import { actorNames } from "../../cluster/threads/layout.ts";
 import type { MailLine } from "../../cluster/threads/mail-trace.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
+import { eventually } from "../eventually.ts";
+import { makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
 
 async function oneNode(t: ExecutionContext): Promise<TestCluster> {
   const cluster = await makeCluster(1);

@@ -7,6 +7,7 @@ import { missingQuorum } from "../../cluster/status/quorum-line.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { linkOf } from "../chaos/cluster-links.ts";
 import { ring, star } from "../cluster/sample-status.ts";
+import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { expectAlerts, lasting, scrape } from "../monitoring/alerts.ts";
 import {
@@ -22,10 +23,9 @@ import {
   watchedCluster,
 } from "../monitoring/watched-cluster.ts";
 import { gatewayOf } from "./application-cluster.ts";
-import { eventually, mostlyIdle } from "./cluster-processes.ts";
+import { mostlyIdle } from "./cluster-processes.ts";
 
 async function startAll(t: ExecutionContext, cluster: WatchedCluster) {
-  t.timeout(600_000);
   for (const node of cluster.urls.keys()) cluster.start(node, mostlyIdle);
   await settled(cluster);
   return { urls: cluster.urls, gateway: await gatewayOf(t, cluster) };
@@ -39,20 +39,16 @@ test("a ring, a star, and a broken link next to a stopped node commit, and links
   const { urls, gateway } = await startAll(t, cluster);
   const expectLasting = async (names: readonly string[], among = urls): Promise<void> => {
     // An election may be under way.
-    await eventually(
-      "a leader",
-      async () => {
-        await sendCommands(cluster, 1);
-        const values = await scrape(among);
-        const gauges = (name: string) => [...values].filter(([series]) => series.startsWith(name)).map(([, on]) => on);
-        // During an election, a leaf may still report commits through its hub, which itself has no leader.
-        const isLed =
-          gauges("juno_has_leader{").includes(1) || gauges("juno_commits_through_peer{").every((on) => on === 1);
-        if (isLed) await expectAlerts(t, lasting(values), names, lastingOnly);
-        return isLed || undefined;
-      },
-      240_000,
-    );
+    await eventually("a leader", async () => {
+      await sendCommands(cluster, 1);
+      const values = await scrape(among);
+      const gauges = (name: string) => [...values].filter(([series]) => series.startsWith(name)).map(([, on]) => on);
+      // During an election, a leaf may still report commits through its hub, which itself has no leader.
+      const isLed =
+        gauges("juno_has_leader{").includes(1) || gauges("juno_commits_through_peer{").every((on) => on === 1);
+      if (isLed) await expectAlerts(t, lasting(values), names, lastingOnly);
+      return isLed || undefined;
+    });
   };
   breakOnly(cluster, ring);
   await untilStatus(cluster, /^(?!.*next failure).*broken between node0 and node2, between node1 and node3;.*exit 0/s);

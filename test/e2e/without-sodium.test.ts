@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
+import { eventually } from "../eventually.ts";
 import { withoutAddon } from "../pools/without-addon.ts";
 import { benchFolders, runBench } from "./bench-process.ts";
-import { eventually } from "./cluster-processes.ts";
 
 const folder = temporaryFolder();
 const dir = join(folder.path, "cluster");

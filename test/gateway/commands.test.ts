@@ -4,7 +4,7 @@ import test from "ava";
 import { connect } from "../../client/client.ts";
 import { bodyBytesMax, underWayMax } from "../../gateway/limits.ts";
 import { testClient } from "../client/test-cluster.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 test("a command's result, a refused command, mistyped ones, a batch; one liar of four changes nothing", async (t) => {

@@ -12,7 +12,7 @@ import { newestRules } from "../../hopper/ir/rules.ts";
 import { openLedger } from "../../sdk/index.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import fc from "../properties.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { keyedLedger } from "../state-machine/keyed-ledger.ts";

@@ -9,7 +9,7 @@ import { traceOf } from "../../gateway/http/access-log.ts";
 import { plainText, type Route } from "../../gateway/http/route.ts";
 import { type HttpServer, serve } from "../../gateway/http/server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 
 async function served(
   t: ExecutionContext,
@@ -66,7 +66,7 @@ test("a reader that stops reading costs little memory, and one that goes away en
   await new Promise((resolve) => setTimeout(resolve, 100));
   t.is(sent, before);
   response.destroy();
-  await waitUntil("the stream's end", () => ended === 1 && server.streams() === 0);
+  await eventually("the stream's end", () => ended === 1 && server.streams() === 0);
 });
 
 test("more streams than the limit are refused; a handler that throws is a 500 and is reported", async (t) => {
@@ -86,7 +86,7 @@ test("more streams than the limit are refused; a handler that throws is a 500 an
   t.like(forBrowser, { statusCode: 200, headers: { "content-type": "text/event-stream" } });
   t.regex((await forBrowser.toArray()).join(""), /^: .*streams are open.*\nretry: \d+\n\n$/);
   for (const response of open) response.destroy();
-  await waitUntil("all streams' ends", () => server.streams() === 0);
+  await eventually("all streams' ends", () => server.streams() === 0);
   t.is((await ask(server)).statusCode, 200);
 
   const failures: unknown[] = [];

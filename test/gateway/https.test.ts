@@ -9,12 +9,12 @@ import test from "ava";
 import { listenHttp, plainText } from "../../cluster/http/server.ts";
 import { createAuthority, generateTlsKey, issueCertificate } from "../../cluster/tls/issue-certificate.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { gatewayTo } from "./running-gateway.ts";
 
 test("a certificate that expires soon or does not fit is reported, and --ca trusts its authority", async (t) => {
-  t.timeout(120_000);
   const cluster = await makeCluster(1);
   t.teardown(() => cluster.dispose());
   cluster.start(0, oneThread);

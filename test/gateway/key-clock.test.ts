@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from "ava";
 import { closeKeys, keysFileIn, openKeys, readNote, writeNote } from "../../gateway/commands/keys.ts";
 import { expireMs } from "../../gateway/limits.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 
 const { now } = Date;
 const dayMs = 86_400_000;
@@ -55,6 +55,6 @@ test.serial(
     const keys = openKeys(folder, { ...limits, keyHours: 0.1 / 3600 });
     t.teardown(() => closeKeys(keys));
     shiftClock(-2);
-    await t.notThrowsAsync(waitUntil("the expiry", () => readNote(keys, "old", "result") === undefined));
+    await t.notThrowsAsync(eventually("the expiry", () => readNote(keys, "old", "result") === undefined));
   },
 );

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 const keyed = (key: string) => ({ "Idempotency-Key": key });
@@ -58,7 +58,7 @@ test("a key outlasts a long outage, and does not expire while its command may st
   await restart({ keyBytesMax: 1 });
   using file = new DatabaseSync(join(data, "keys.sqlite"), { timeout: 10_000 });
   const expired = file.prepare("SELECT 1 FROM age WHERE written_ms < unixepoch('now', '-1 day') * 1000");
-  await waitUntil("the expiry", () => expired.get() === undefined);
+  await eventually("the expiry", () => expired.get() === undefined);
   t.like(jsonIn(await post("/v1/commands", "{", keyed("done"))), { effect: "never" });
   t.like(jsonIn(await post("/v1/commands", "{", keyed("open"))), { effect: "unknown" });
 });
@@ -123,7 +123,7 @@ test("a gateway that stops lets a request finish, and answers one without a resu
     ] as const) {
       Object.assign(validator, { manner, delayMs: 300, commands: 0 });
       const answer = post("/v1/commands?wait=60", "ObserveAccounts");
-      await waitUntil("the command", () => validator.commands > 0);
+      await eventually("the command", () => validator.commands > 0);
       await restart();
       t.is((await answer).status, status);
     }

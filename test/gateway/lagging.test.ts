@@ -13,7 +13,8 @@ import { openLedger } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { Body } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { type HoldingProxy, holdingProxy } from "./holding-proxy.ts";
 

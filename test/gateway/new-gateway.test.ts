@@ -9,7 +9,8 @@ import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { checkReceipt, openLedger, postingCall } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { holdingProxy } from "./holding-proxy.ts";
 
@@ -164,14 +165,10 @@ test("a new gateway answers for the state at once, and for old entries only when
   );
   t.teardown(pruning.stop);
   const served = (path: string, status: number) =>
-    eventually(
-      `${status} for ${path}`,
-      async () => {
-        const answer = await askAt(`${pruning.url}/v1/${path}`);
-        return answer.status === status ? answer : undefined;
-      },
-      180_000,
-    );
+    eventually(`${status} for ${path}`, async () => {
+      const answer = await askAt(`${pruning.url}/v1/${path}`);
+      return answer.status === status ? answer : undefined;
+    });
   await served(`entries/${end - keepEntries + 1000}/receipt`, 200);
   await served(`entries?from=${last}&limit=1`, 410);
   await served(`entries/${end - keepEntries + 1000}/receipt`, 200);

@@ -19,8 +19,9 @@ import { frameBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Digest, NodeId } from "../../wire/types.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
+import { eventually } from "../eventually.ts";
 
 let cluster: TestCluster;
 let gateway: RunningGateway;

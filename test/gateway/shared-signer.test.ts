@@ -15,7 +15,8 @@ import { signCommand, signGreeting } from "../../sdk/sign.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { testClient } from "../client/test-cluster.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { bankOf } from "./bank.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 

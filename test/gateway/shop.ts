@@ -7,7 +7,8 @@ import { connect, type Ledger, type Result } from "../../client/index.ts";
 import { type HttpLedger, openLedger, signerOf } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { Body } from "../../wire/types.ts";
-import { eventually, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { type HoldingProxy, holdingProxy } from "./holding-proxy.ts";
 
@@ -58,7 +59,6 @@ export type Shop = {
 
 /** Client 0 owns the modules. Client 1, which the gateway uses, reaches the nodes through `proxy`. */
 export async function startShop(t: ExecutionContext, nodes = 1): Promise<Shop> {
-  t.timeout(300_000);
   const cluster = await makeCluster(nodes, 5, 1);
   t.teardown(cluster.dispose);
   const { dir } = cluster.layout;

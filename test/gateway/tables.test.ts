@@ -19,7 +19,8 @@ import type { LogIndex } from "../../wire/types.ts";
 import { anyCharacter } from "../any-character.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import fc from "../properties.ts";
 
 const cluster = await makeCluster(1, 2, 1);

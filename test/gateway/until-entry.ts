@@ -1,5 +1,5 @@
 /** For tests that send a command to the nodes, and then use its effect through a gateway. */
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 /** Waits until the gateway at `url` has applied this entry. */
 export async function untilEntry(url: string, index: number): Promise<void> {

@@ -7,7 +7,8 @@ import { connect } from "../../client/index.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { checkReceipt, openLedger, signCall } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { bankOf } from "./bank.ts";
 
 /** Requests and options here are wrong on purpose. */

@@ -3,7 +3,6 @@ import test from "ava";
 import { runHistory, tallyOf } from "./run-history.ts";
 
 test("all that payers, readers, feeds, exports and the mirror are told during faults is in the audited log", async (t) => {
-  t.timeout(15 * 60_000);
   const run = { seed: 1, lengthMs: 8_000, waveSize: 25, slowsReader: true };
   const { flaws, log, history, kept } = await runHistory(run, () => undefined);
   t.log(`${log.length} entries; ${tallyOf(history)}`);

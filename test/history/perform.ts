@@ -10,9 +10,10 @@ import { seeded } from "../chaos/seeded.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { junoEntry } from "../e2e/cluster-processes.ts";
 import { makeLaterNode, must } from "../e2e/member-changes.ts";
+import { eventually } from "../eventually.ts";
 import { describeStep, type Step } from "./plan.ts";
 import { end, start } from "./programs.ts";
-import { clientCount, launch, nodeEnv, programIn, publishNext, type World, waitUntil } from "./world.ts";
+import { clientCount, launch, nodeEnv, programIn, publishNext, type World, whileAlive } from "./world.ts";
 
 /** Resolves when all steps are over. Each ends its own fault. */
 export async function performAll(world: World, plan: readonly Step[], note: (line: string) => void): Promise<void> {
@@ -73,9 +74,12 @@ async function replaceNode(world: World, replaced: number): Promise<void> {
   must(writeCard(file, must(readGenesisFile(layout.genesis)).clusterId, card));
   launch(world, name, () => [junoEntry, "start", "--config", config], { ...nodeEnv, ...launchedMark });
   const program = programIn(world, name);
-  await waitUntil(world, `the admin to add ${name}`, async () => {
-    const { code, stderr } = await runJunoHere(["member", "replace", `node${replaced}`, file, "--dir", layout.dir]);
-    program.output += `-- juno member replace ended with ${code}: ${stderr}\n`;
-    return code === 0 || /already/.test(stderr);
-  });
+  await eventually(
+    `the admin to add ${name}`,
+    whileAlive(world, async () => {
+      const { code, stderr } = await runJunoHere(["member", "replace", `node${replaced}`, file, "--dir", layout.dir]);
+      program.output += `-- juno member replace ended with ${code}: ${stderr}\n`;
+      return code === 0 || /already/.test(stderr);
+    }),
+  );
 }

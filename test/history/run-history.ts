@@ -7,6 +7,7 @@ import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { must } from "../e2e/member-changes.ts";
+import { eventually } from "../eventually.ts";
 import { accountCount, closingMemo, largeAmount } from "./bank.ts";
 import { auditedLog, type LogEntry } from "./checker/audited-log.ts";
 import { flawsOf } from "./checker/check.ts";
@@ -16,7 +17,16 @@ import { describeStep, planOf } from "./plan.ts";
 import { end } from "./programs.ts";
 import { payByLibrary } from "./users/paying.ts";
 import { readMirror } from "./users/reading.ts";
-import { deathsIn, disposeWorld, makeWorld, programIn, startWorld, userNames, type World, waitUntil } from "./world.ts";
+import {
+  deathsIn,
+  disposeWorld,
+  makeWorld,
+  programIn,
+  startWorld,
+  userNames,
+  type World,
+  whileAlive,
+} from "./world.ts";
 
 /** Faults last for `lengthMs`. Each payer's `sendAll` has `waveSize` payments. */
 export type Run = {
@@ -75,35 +85,50 @@ async function finish(world: World, slowsReader: boolean, note: (line: string) =
   const payers = users.filter(({ name }) => name.startsWith("payer"));
   if (slowsReader) programIn(world, "reader").running?.child.stdin.write("slow down\n");
   for (const payer of payers) void end(payer);
-  await waitUntil(world, "the payers to finish", () => payers.every(({ running }) => running === undefined));
-  await waitUntil(world, "the new validator", async () => (await statusesOf(world)).at(-1)?.membership === "validator");
-  await waitUntil(world, "nodes and gateways to prune", async () => {
-    const first = await fetch(`${direct[0]}/v1/entries?from=1&limit=1`).catch(() => undefined);
-    const founders = (await statusesOf(world)).slice(0, -1);
-    if (first?.status === 410 && founders.some((one) => (one?.logFrom ?? 1) > 1)) return true;
-    await operator.library.sendAll(Array.from({ length: 20 }, () => "ObserveAccount nobody"));
-    return false;
-  });
+  await eventually(
+    "the payers to finish",
+    whileAlive(world, () => payers.every(({ running }) => running === undefined)),
+  );
+  await eventually(
+    "the new validator",
+    whileAlive(world, async () => (await statusesOf(world)).at(-1)?.membership === "validator"),
+  );
+  await eventually(
+    "nodes and gateways to prune",
+    whileAlive(world, async () => {
+      const first = await fetch(`${direct[0]}/v1/entries?from=1&limit=1`).catch(() => undefined);
+      const founders = (await statusesOf(world)).slice(0, -1);
+      if (first?.status === 410 && founders.some((one) => (one?.logFrom ?? 1) > 1)) return true;
+      await operator.library.sendAll(Array.from({ length: 20 }, () => "ObserveAccount nobody"));
+      return false;
+    }),
+  );
   note("the payers have finished");
   for (const user of users) void end(user);
-  await waitUntil(world, "the reader to finish", async () => {
-    const from = operator.random.between(1, accountCount - 1);
-    await payByLibrary(operator, [{ memo: closingMemo, from, to: 0, amount: largeAmount }], true);
-    return users.every(({ running }) => running === undefined);
-  });
+  await eventually(
+    "the reader to finish",
+    whileAlive(world, async () => {
+      const from = operator.random.between(1, accountCount - 1);
+      await payByLibrary(operator, [{ memo: closingMemo, from, to: 0, amount: largeAmount }], true);
+      return users.every(({ running }) => running === undefined);
+    }),
+  );
   await end(programIn(world, "mirror"), "SIGKILL");
-  await waitUntil(world, "the mirror to reach the end", async () => {
-    const { code, stderr } = await runJunoHere([
-      "mirror",
-      operator.mirror,
-      "--once",
-      "--skip-missing",
-      "--gateway",
-      operator.balancer,
-    ]);
-    programIn(world, "mirror").output += stderr;
-    return code === 0 && readMirror(operator.mirror, operator.known).position >= operator.known;
-  });
+  await eventually(
+    "the mirror to reach the end",
+    whileAlive(world, async () => {
+      const { code, stderr } = await runJunoHere([
+        "mirror",
+        operator.mirror,
+        "--once",
+        "--skip-missing",
+        "--gateway",
+        operator.balancer,
+      ]);
+      programIn(world, "mirror").output += stderr;
+      return code === 0 && readMirror(operator.mirror, operator.known).position >= operator.known;
+    }),
+  );
   operator.record(readMirror(operator.mirror, 0));
   note("the users have finished");
 }

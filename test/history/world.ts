@@ -11,7 +11,8 @@ import { type ChaosCluster, makeChaosCluster } from "../chaos/chaos-cluster.ts";
 import { type LinkProxy, openLink } from "../chaos/link-proxy.ts";
 import { type Reaper, startReaper } from "../chaos/reaper.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { eventually, junoEntry, layoutOfRun, rareTicks } from "../e2e/cluster-processes.ts";
+import { junoEntry, layoutOfRun, rareTicks } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { sourceOf } from "./bank.ts";
 import { end, type Program, programOf, start } from "./programs.ts";
 import { openBook } from "./users/bookkeeping.ts";
@@ -104,7 +105,10 @@ export async function startWorld(world: World): Promise<void> {
   operator.bank = bank;
   // A gateway has to fetch its first checkpoint, and nodes offer each one only until the next but one.
   await operator.library.sendAll(Array.from({ length: checkpointEntries }, () => "ObserveAccount nobody"));
-  await waitUntil(world, "the first checkpoint", () => snapshotsIn(join(dir, "gateway0")).length > 0);
+  await eventually(
+    "the first checkpoint",
+    whileAlive(world, () => snapshotsIn(join(dir, "gateway0")).length > 0),
+  );
   for (const name of userNames) {
     const file = join(dir, `${name}.json`);
     const shared = { seed, waveSize, dir, journals, mirror, gateways, balancer, bank };
@@ -112,8 +116,9 @@ export async function startWorld(world: World): Promise<void> {
     launch(world, name, (life) => ["--experimental-eventsource", "--no-warnings", userEntry, file, `${life}`]);
   }
   launch(world, "mirror", () => [junoEntry, "mirror", mirror, "--skip-missing", "--gateway", balancer]);
-  await waitUntil(world, "the users", () =>
-    userNames.every((name) => programIn(world, name).output.includes("started")),
+  await eventually(
+    "the users",
+    whileAlive(world, () => userNames.every((name) => programIn(world, name).output.includes("started"))),
   );
 }
 
@@ -148,13 +153,12 @@ export function deathsIn({ chaos, programs }: World): string[] {
   return [...chaos.deaths(), ...[...programs.values()].flatMap(({ death }) => death ?? [])];
 }
 
-/** Gives up at once if a process has ended by itself. */
-export async function waitUntil(world: World, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const ask = async (): Promise<true | undefined> => {
-    if (deathsIn(world).length > 0) throw new Error(`stopped waiting for ${what}`);
-    return (await holds()) || undefined;
+/** A condition for `eventually` that ends the wait at once if a process has ended by itself. */
+export function whileAlive(world: World, holds: () => boolean | Promise<boolean>): () => boolean | Promise<boolean> {
+  return () => {
+    if (deathsIn(world).length > 0) throw new Error("stopped waiting, since a process has ended");
+    return holds();
   };
-  await eventually(what, ask, 120_000);
 }
 
 export async function disposeWorld({ chaos, reaper, programs, links, operator }: World): Promise<void> {

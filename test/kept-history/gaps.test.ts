@@ -9,7 +9,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
 import { checkProof, checkReceipt } from "../../sdk/index.ts";
-import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { junoEntry } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import {
   ask,

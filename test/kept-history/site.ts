@@ -20,8 +20,9 @@ import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
+import { eventually } from "../eventually.ts";
 import { askAt, type Configured, startConfigured } from "../gateway/configured-gateway.ts";
 
 /** `genesis` is the file of the cluster that has committed it. */
@@ -90,11 +91,14 @@ export async function stopGateway(site: Site): Promise<void> {
 /** Waits for an answer that says more than "later". The gateway may restart meanwhile. */
 export function settled(url: string): ReturnType<typeof askAt> {
   let last: unknown;
-  return eventually(url, async () => {
-    const answer = await askAt(url).catch(() => undefined);
-    last = answer?.detail ?? answer?.text;
-    return answer?.status < 500 ? answer : undefined;
-  }).catch((error) => Promise.reject(new Error(`${error.message}: ${last}`)));
+  return eventually(
+    () => `${url}: ${last}`,
+    async () => {
+      const answer = await askAt(url).catch(() => undefined);
+      last = answer?.detail ?? answer?.text;
+      return answer?.status < 500 ? answer : undefined;
+    },
+  );
 }
 
 export function untilText(site: Site, path: string, pattern: RegExp): Promise<RegExpExecArray> {

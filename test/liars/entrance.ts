@@ -8,7 +8,7 @@ import type { Connection } from "../../transport/connection.ts";
 import { encodeHello, helloBytes } from "../../transport/hello.ts";
 import { type Listener, type ListenerStats, listen } from "../../transport/listener.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { waitUntil } from "../transport/wait-until.ts";
+import { eventually } from "../eventually.ts";
 import { engine, members, nodes } from "../wire/cluster.ts";
 import type { Limits } from "./behaviour.ts";
 
@@ -156,7 +156,7 @@ async function greeted(socket: Socket): Promise<Socket> {
     heard += bytes.length;
   });
   socket.write(encodeHello("push"));
-  await waitUntil("the hello is answered", () => heard >= helloBytes || socket.destroyed);
+  await eventually("the hello is answered", () => heard >= helloBytes || socket.destroyed);
   return socket;
 }
 

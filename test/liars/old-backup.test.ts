@@ -4,10 +4,10 @@ import { join } from "node:path";
 import test from "ava";
 import { reachedFile } from "../../cluster/files/reached.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 test("a node that goes on from an old backup of its store ends, says why, and stays away until its newest store is back", async (t) => {
-  t.timeout(240_000);
   const cluster = await makeCluster(4);
   const { layout } = cluster;
   const juno = (...args: string[]) => runJunoHere([...args, "--dir", layout.dir]);

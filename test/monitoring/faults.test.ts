@@ -4,7 +4,8 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { missingQuorum } from "../../cluster/status/quorum-line.ts";
 import { gatewayOf, juno, untilLogged } from "../e2e/application-cluster.ts";
-import { eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { expectAlerts, lasting, scrape } from "./alerts.ts";
 import {
   noWarning,

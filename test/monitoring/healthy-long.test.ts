@@ -30,7 +30,6 @@ const { version, commit, rules } = lastRelease;
 const floodSeconds = Number(process.env.TEST_LOAD_SECONDS ?? 40);
 
 test.serial("32 nodes in shared processes fire no alert, idle or flooded", async (t) => {
-  t.timeout(900_000);
   const cluster = await watchedCluster(t, 32);
   const flags = ["--processes", "2", "--no-gateway", "--dir", cluster.layout.dir];
   const up = spawn(process.execPath, [junoEntry, "up", ...flags], { stdio: "ignore" });
@@ -52,7 +51,6 @@ test.serial("32 nodes in shared processes fire no alert, idle or flooded", async
 });
 
 testWith(commit, `busy nodes of ${version} with old evidence are upgraded in turn without an alert`, async (t) => {
-  t.timeout(900_000);
   const cluster = await watchedCluster(t, 4, rules);
   const { urls, layout } = cluster;
   const old = unpackReleased(commit, join(layout.dir, "old"));

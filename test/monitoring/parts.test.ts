@@ -23,7 +23,8 @@ import { startGateway } from "../../gateway/start-gateway.ts";
 import { rangeOfArchive } from "../../ledger/backup/archive.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterIn, gatewayOf, httpOf, initWith, juno } from "../e2e/application-cluster.ts";
-import { eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { builtShim, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
 import { expectAlertAt, expectAlerts, lasting, type Scrape, scrape } from "./alerts.ts";
 import {

@@ -16,7 +16,8 @@ import { accepted } from "../cluster/reason-of.ts";
 import type { Pair } from "../cluster/sample-status.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { clusterIn, httpOf } from "../e2e/application-cluster.ts";
-import { eventually, type TestCluster } from "../e2e/cluster-processes.ts";
+import type { TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { randomBy } from "../sim/random.ts";
 import { type Scrape, scrape } from "./alerts.ts";
 
@@ -55,9 +56,7 @@ async function untilText(pattern: RegExp, read: () => Promise<string>): Promise<
     text = await read().catch(String);
     return pattern.test(text) ? text : undefined;
   };
-  return eventually(String(pattern), ask, 120_000).catch((error: Error) => {
-    throw new Error(`${error.message} in:\n${text}`);
-  });
+  return eventually(() => `${pattern} in:\n${text}`, ask);
 }
 
 /** The text ends with the exit code, as in "exit 0". */

@@ -10,7 +10,8 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
-import { eventually, junoEntry, mostlyIdle, type NodeProcess } from "../e2e/cluster-processes.ts";
+import { junoEntry, mostlyIdle, type NodeProcess } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 export type Setting = { readonly nodes: number; readonly tls: boolean; readonly admins: 1 | 3 };
 

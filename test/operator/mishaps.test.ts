@@ -9,7 +9,7 @@ import test from "ava";
 import { dayMs } from "../../cluster/tls/limits.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import {
   createMachines,

@@ -24,7 +24,8 @@ import { linkFile } from "../../gateway/replica/history/volume-files.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { applicationOf } from "../cluster/ops/export/exported-cluster.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { eventually, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 
 /** The system needs no names for them. */
@@ -43,7 +44,6 @@ function test(title: string, body: (t: ExecutionContext) => Promise<void>): void
 }
 
 async function siteOf(t: ExecutionContext, ...flags: string[]) {
-  t.timeout(300_000);
   const root = temporaryFolder(t);
   chmodSync(root, 0o755);
   const dir = join(root, "juno");
@@ -77,8 +77,9 @@ async function siteOf(t: ExecutionContext, ...flags: string[]) {
     const stop = () => child.kill() && ended;
     t.teardown(stop);
     const says = (pattern: RegExp) =>
-      eventually(`${pattern} of ${folder}`, async () => pattern.exec(output) ?? undefined, 120_000).catch((cause) =>
-        Promise.reject(new Error(output, { cause })),
+      eventually(
+        () => `${pattern} of ${folder} in:\n${output}`,
+        () => pattern.exec(output) ?? undefined,
       );
     return { ended, stop, says };
   };
@@ -88,11 +89,7 @@ async function siteOf(t: ExecutionContext, ...flags: string[]) {
 const create = (url: string, name: string) =>
   askAt(`${url}/v1/commands`, { body: { command: `CreateAccount ${name}` } });
 const untilCreated = (url: string, name: string) =>
-  eventually(
-    "an answer",
-    async () => (await create(url, name).catch(() => undefined))?.status === 200 || undefined,
-    120_000,
-  );
+  eventually("an answer", async () => (await create(url, name).catch(() => undefined))?.status === 200 || undefined);
 
 test("the owner of a member's folder owns all that root's verbs write there, and the services go on", async (t) => {
   const { root, dir, at, client, asRoot, checkOwners, serve } = await siteOf(t, "--tls");

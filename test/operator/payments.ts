@@ -1,7 +1,7 @@
 /** Payments of 1 through the gateway, each repeated under its idempotency key until it is answered. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import type { Machines } from "./machines.ts";
 
 /** Rejects if the gateway refuses it for good, or the machines are gone. */
@@ -17,8 +17,6 @@ export async function balanceAtGateway(machines: Machines): Promise<number> {
   return Number.parseFloat(JSON.parse(await answerOf(machines, "/v1/accounts/a")).balance);
 }
 
-const answerMs = 150_000;
-
 export function answerOf(machines: Machines, path: string, request: RequestInit = {}, expected = 200): Promise<string> {
   const ask = async (): Promise<string | undefined> => {
     assert(existsSync(machines.root));
@@ -28,5 +26,5 @@ export function answerOf(machines: Machines, path: string, request: RequestInit 
     assert.equal(response.status, expected, `${path}: ${text}`);
     return text;
   };
-  return eventually(`the gateway to answer ${path}`, ask, answerMs);
+  return eventually(`the gateway to answer ${path}`, ask);
 }

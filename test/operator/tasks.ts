@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openClientOf } from "../../client/open-client.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import {
   change,
   dirOf,

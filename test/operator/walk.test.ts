@@ -23,7 +23,6 @@ test("the long walk has every ordered pair of tasks, with 4 to 6 validators", (t
 });
 
 test("with TLS and three admins, keys and nodes are replaced while payments go on", async (t) => {
-  t.timeout(600_000);
   const steps: Step[] = [
     { task: "rotate node", down: "node" },
     { task: "rotate admin", down: "nobody" },

@@ -9,7 +9,6 @@ import { temporaryFolder } from "../cluster/temporary-folder.ts";
 const execute = promisify(execFile);
 
 test("an install from a git URL has no script and no dead link, and a checkout stays as it is", async (t) => {
-  t.timeout(180_000);
   const folder = temporaryFolder(t);
   const { prepare, postpack } = JSON.parse(readFileSync("package.json", "utf8")).scripts;
   const page = "[a](../a.ts) [b](../test/b.ts) [c](../dist)";

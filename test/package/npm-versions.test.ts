@@ -31,7 +31,6 @@ for (const major of [11, 12]) {
   };
 
   test.serial(`npm ${major} installs and packs a fresh clone`, async (t) => {
-    t.timeout(600_000);
     await run(project(`npm${major}`), `npm install npm@${major}`);
     t.regex(await run(tools, "npm --version"), new RegExp(`^${major}\\.`));
     await run(tools, `git clone --quiet ${shellWord(resolve("."))} juno`);
@@ -41,7 +40,6 @@ for (const major of [11, 12]) {
 
   for (const source of ["tgz", "git"]) {
     test.serial(`npm ${major} installs Juno from ${source}, and its hints can be pasted`, async (t) => {
-      t.timeout(600_000);
       const folder = project(`${source} ${major}`);
       const command = commands.find((line) => line.includes(source)) ?? t.fail(`the page has no command for ${source}`);
       await run(folder, command.replace("/path/to", shellWord(tools)));

@@ -26,7 +26,7 @@ import { checkApplication } from "../../cluster/check-application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { startTestCluster, testClient } from "../client/test-cluster.ts";
-import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { findProgram } from "../find-program.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
@@ -220,6 +220,7 @@ for (const format of [undefined, "esm", "cjs"] as const) {
     const options = { genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, signingThreads: 1 };
     const contents = `import { connect } from "juno-bft";
 import { deserialize } from "node:v8";
+import { eventually } from "../eventually.ts";
 connect(deserialize(Buffer.from("${serialize(options).toString("base64")}", "base64"))).then(async (ledger) => {
   let results;
   do results = await ledger.sendAll(Array(1100).fill("ObserveAccounts"));

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger } from "../../sdk/index.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
 import { findProgram } from "../find-program.ts";
 import { blocksOf, follow, run, stopAll } from "../package/follow-page.ts";
 import { ask, read } from "./operator.ts";
@@ -50,7 +49,10 @@ async function untilPrinted(t: ExecutionContext, line: string, expected: RegExp)
   t.teardown(async () => void (await stopAll(follower)));
   save("printed", "");
   await follow(t, follower, [`$ ${line} > printed 2>&1 &`]);
-  await eventually(line, async () => expected.test(read(reader, "printed")) || undefined).catch(() => undefined);
+  await eventually(
+    () => `${expected} from ${line} in:\n${read(reader, "printed")}`,
+    () => expected.test(read(reader, "printed")),
+  );
   t.regex(read(reader, "printed"), expected);
 }
 
@@ -143,6 +145,7 @@ test.serial("the JavaScript client sends commands, calls a contract and checks a
   t.is(await runModule(first, "console.log(results[1].text);"), "Just (5 % 1)\n");
   const given = `import { checkReceipt, connect } from "juno-bft";
 import { money } from "./money.ts";
+import { eventually } from "../eventually.ts";
 const ledger = await connect("juno-data/client0/config.toml");
 const call = { module: "std/money", command: "transfer", args: ${JSON.stringify(payment)} };
 const [{ u, from, to }, payments] = [call.args, [call.args]];`;

@@ -13,7 +13,6 @@ const withGit = canCopyCheckout ? test : test.skip;
 const blocks = (language: string) => blocksOf("docs/internals/batching.md", language, "An experiment");
 
 withGit("the experiment leads from a second checkout to a verdict and its picture (needs git)", async (t) => {
-  t.timeout(600_000);
   const base = newReader();
   t.teardown(() => dismiss(base));
   const adapt = (command: string): string => {

@@ -1,7 +1,7 @@
 /** Follows the page on members from top to bottom with one cluster, and then recovers that cluster from two of its nodes. */
 import test from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { run, stopAll } from "../package/follow-page.ts";
 import { ask, bring, edit, followSection, inText, namesOf, otherMachine, start, untilVoting } from "./operator.ts";
 import { dismiss, newReader } from "./reader.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { blocksOf, follow, type Reader, stopAll } from "../package/follow-page.ts";
 import type { CheckoutReader } from "./reader.ts";
 
@@ -85,6 +85,6 @@ export async function untilVoting({ folder }: Reader, ...names: readonly string[
       const status = await readStatus(join(folder, "juno-data", name, "data"), 2_000, "brief");
       return (status.ok && status.value.membership === "validator" && status.value.leader !== null) || undefined;
     };
-    await eventually(`${name} to vote`, votes, 120_000);
+    await eventually(`${name} to vote`, votes);
   }
 }

@@ -12,7 +12,8 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { isLaunched, launcherPid } from "../../cluster/ops/launch/launcher-lock.ts";
 import { shellWord } from "../../config/juno-command.ts";
-import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { type Reader, stopAll } from "../package/follow-page.ts";
 
 /** `root` is the temporary folder, and `folder` begins as an empty folder in it. */
@@ -61,7 +62,7 @@ export async function untilGateway(reader: Reader, config = "juno-data/gateway/c
 }
 
 export async function untilAnswers(url: string): Promise<void> {
-  await eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined, 120_000);
+  await eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined);
 }
 
 /** Stops the commands with `&` and the clusters of `up --detach`, and removes the folder. */

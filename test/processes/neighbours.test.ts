@@ -16,8 +16,9 @@ import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clientsEntries } from "../e2e/clients-entries.ts";
-import { eventually, importing, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
+import { importing, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
 import { openRawClient } from "../e2e/raw-client.ts";
+import { eventually } from "../eventually.ts";
 import { writeMutatedActors } from "../loading/bundle.ts";
 import { startShared } from "./shared-process.ts";
 
@@ -145,10 +146,10 @@ test.serial(
       const earlier = restarts();
       const { code, stderr } = await runJunoHere(["keys", "rotate", "node1", "--dir", dir]);
       t.is(code, 0, stderr);
-      await eventually("the restart", async () => restarts() > earlier || undefined).catch((error) => {
-        t.log(shared.output.slice(-8000));
-        throw error;
-      });
+      await eventually(
+        () => `the restart: ${shared.output.slice(-8000)}`,
+        () => restarts() > earlier,
+      );
       await client.send("AdjustAccount a 1%1");
       await cluster.agreement();
     };
@@ -168,7 +169,7 @@ test.serial(
       last = await resources();
       return Object.entries(first).every(([name, count]) => (last[name] ?? 0) < count + rounds) || undefined;
     };
-    await eventually("fewer new resources than restarts", isLevel).catch(() => t.deepEqual(last, first));
+    await eventually(() => `fewer new resources than restarts: ${JSON.stringify({ first, last })}`, isLevel);
     shared.child.kill("SIGTERM");
     t.is(await shared.exited, 0, shared.output);
     t.notRegex(shared.output, /MaxListeners|"level":[56]0/);

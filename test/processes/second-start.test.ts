@@ -2,7 +2,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
+import { makeCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { startShared } from "./shared-process.ts";
 
 const all = [0, 1, 2, 3];

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
-import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { junoEntry } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
 
 const hasTmux = findProgram("tmux") !== undefined;
@@ -20,7 +21,7 @@ inTmux(
     const tmux = (...args: string[]): string =>
       execFileSync("tmux", ["-f", "/dev/null", "-S", join(path, "tmux"), ...args], { encoding: "utf8" });
     const screenWith = (pattern: RegExp): Promise<string> =>
-      eventually(String(pattern), async () => pattern.exec(tmux("capture-pane", "-p"))?.input, 120_000);
+      eventually(String(pattern), async () => pattern.exec(tmux("capture-pane", "-p"))?.input);
     t.teardown(() => runJunoHere(["down", "--dir", dir]).then(remove));
     const up = ["up", "-n", "16", "--processes", "2", "--base-port", "0", "--dir", dir];
     tmux("new-session", "-d", "-x", "80", "-y", "24", process.execPath, junoEntry, ...up);

@@ -12,7 +12,6 @@ import { accepted } from "../cluster/reason-of.ts";
 type Cluster = { readonly dir: string; readonly juno: (...args: string[]) => Promise<Ended> };
 
 async function newCluster(t: ExecutionContext, nodes: number): Promise<Cluster> {
-  t.timeout(300_000);
   const { path: dir, remove } = temporaryFolder();
   const juno = (...args: string[]): Promise<Ended> => runJunoHere([...args, "--dir", dir]);
   t.teardown(() => juno("down").then(remove));

@@ -9,7 +9,8 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clientsEntries } from "../e2e/clients-entries.ts";
-import { clusterOf, eventually } from "../e2e/cluster-processes.ts";
+import { clusterOf } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 const all = [0, 1, 2, 3];
 

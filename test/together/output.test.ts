@@ -5,7 +5,7 @@ import { dirname, join, resolve as resolvePath } from "node:path";
 import { PassThrough } from "node:stream";
 import test, { type ExecutionContext } from "ava";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { condenseOutput } from "./condense-output.ts";
 
 const root = join(import.meta.dirname, "../..");

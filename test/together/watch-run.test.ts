@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { watchRun } from "./watch-run.ts";
 
 async function run(t: ExecutionContext, source: string, fileMs: number) {

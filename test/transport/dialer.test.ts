@@ -6,8 +6,8 @@ import { type Dialer, dial } from "../../transport/dialer.ts";
 import type { DialerConfig } from "../../transport/dialer-connections.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { type Listener, type ListenerConfig, listen } from "../../transport/listener.ts";
+import { eventually } from "../eventually.ts";
 import { address, framed, ipv6Urls, limits, temporaryFolder, text } from "./setting.ts";
-import { waitUntil } from "./wait-until.ts";
 
 /** Longer than a test may take. */
 const neverMs = 3_600_000;
@@ -53,13 +53,13 @@ test("a link whose check fails is closed for its user, once, and opened when the
   const at = await rawServer(t, (socket) => (isAway ? socket.destroy() : socket.write(encodeHello("pull"))));
   const events: string[] = [];
   const dialer = link(t, at, { checkMs: 10, onOpen: () => events.push("open"), onClose: () => events.push("close") });
-  await waitUntil("it is connected", () => dialer.isConnected());
+  await eventually("it is connected", () => dialer.isConnected());
   isAway = true;
   send(dialer, "swallowed");
-  await waitUntil("some checks failed", () => dialer.stats().failedDials >= 3);
+  await eventually("some checks failed", () => dialer.stats().failedDials >= 3);
   t.deepEqual([events, dialer.isConnected()], [["open", "close"], false]);
   isAway = false;
-  await waitUntil("it is connected again", () => dialer.isConnected());
+  await eventually("it is connected again", () => dialer.isConnected());
   t.deepEqual(events, ["open", "close", "open"]);
 });
 
@@ -67,11 +67,11 @@ test("frames given before the peer is there go out in order when it comes", asyn
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at);
   t.deepEqual(send(dialer, "one", "two", "three"), [true, true, true]);
-  await waitUntil("some tries failed", () => dialer.stats().failedDials >= 3);
+  await eventually("some tries failed", () => dialer.stats().failedDials >= 3);
   t.like(dialer.stats(), { connected: false, queuedFrames: 3, queuedBytes: 11, sent: 0 });
   t.is(dialer.stats().lastFailure, "socket: ENOENT");
   const { frames } = await pull(t, at);
-  await waitUntil("all came", () => frames.length === 3);
+  await eventually("all came", () => frames.length === 3);
   t.deepEqual(frames, ["one", "two", "three"]);
   t.like(dialer.stats(), { connected: true, queuedFrames: 0, queuedBytes: 0, sent: 3, dropped: 0, reconnects: 0 });
 });
@@ -81,12 +81,12 @@ test("a greeting is the first frame on each connection, before all that waits", 
   const dialer = link(t, at, { greeting: Buffer.from("hello") });
   send(dialer, "one");
   const first = await pull(t, at);
-  await waitUntil("the frame came", () => first.frames.length === 2);
+  await eventually("the frame came", () => first.frames.length === 2);
   await first.listener.close();
-  await waitUntil("the end is seen", () => !dialer.stats().connected);
+  await eventually("the end is seen", () => !dialer.stats().connected);
   send(dialer, "two");
   const second = await pull(t, at);
-  await waitUntil("the next frame came", () => second.frames.length === 2);
+  await eventually("the next frame came", () => second.frames.length === 2);
   t.deepEqual(
     [first.frames, second.frames],
     [
@@ -103,7 +103,7 @@ test("a full queue drops the oldest frames and counts them", async (t) => {
   t.true(send(dialer, "0", "1", "2", "3", "4", "5", "6", "7", "8", "9").every((taken) => taken));
   t.is(dialer.stats().dropped, 6);
   const { frames } = await pull(t, at);
-  await waitUntil("the newest came", () => frames.length === 4);
+  await eventually("the newest came", () => frames.length === 4);
   t.deepEqual(frames, ["6", "7", "8", "9"]);
 });
 
@@ -114,12 +114,12 @@ test("a peer that restarts is found again, over tcp and ipc, and gets what was s
     const at = first.listener.address;
     const dialer = link(t, at, { onOpen: () => events.push("open"), onClose: (reason) => events.push(reason) });
     send(dialer, "before");
-    await waitUntil("the first frame came", () => first.frames.length === 1);
+    await eventually("the first frame came", () => first.frames.length === 1);
     await first.listener.close();
-    await waitUntil("the end is seen", () => !dialer.stats().connected);
+    await eventually("the end is seen", () => !dialer.stats().connected);
     send(dialer, "meanwhile");
     const second = await pull(t, at);
-    await waitUntil("the frame came", () => second.frames.length === 1);
+    await eventually("the frame came", () => second.frames.length === 1);
     t.deepEqual(second.frames, ["meanwhile"]);
     t.like(dialer.stats(), { connected: true, sent: 2, reconnects: 1 });
     t.deepEqual(events, ["open", "peerClosed", "open"]);
@@ -133,7 +133,7 @@ test("the waits between tries grow while a peer takes connections and drops them
     socket.destroy();
   });
   const dialer = link(t, at, { backoffMs: { min: 40, max: 160 } });
-  await waitUntil("six tries were made", () => times.length >= 6);
+  await eventually("six tries were made", () => times.length >= 6);
   const waits = times.slice(1).map((time, index) => time - (times[index] ?? 0));
   for (const [index, whole] of [40, 80, 160, 160, 160].entries()) {
     // One millisecond for timers that round down; there is no bound above on a busy machine.
@@ -148,7 +148,7 @@ test("a peer that takes the connection but says nothing is given up after handsh
     tries++;
   });
   const dialer = link(t, at, { limits: { ...limits, handshakeMs: 100 } });
-  await waitUntil("it tried again", () => tries >= 2);
+  await eventually("it tried again", () => tries >= 2);
   t.is(dialer.stats().lastFailure, "handshakeTimeout");
 });
 
@@ -162,7 +162,7 @@ test("a peer of the wrong protocol gets no frame", async (t) => {
   });
   const dialer = link(t, at, { backoffMs: { min: 5000, max: 5000 } });
   send(dialer, "secret");
-  await waitUntil("it is refused", () => dialer.stats().lastFailure === "wrongProtocol");
+  await eventually("it is refused", () => dialer.stats().lastFailure === "wrongProtocol");
   t.true(bytes <= 8);
   t.is(dialer.stats().queuedFrames, 1);
 });
@@ -185,7 +185,7 @@ test("a frame cut off by a broken connection starts afresh on the next one", asy
   send(dialer, "after");
   const expected = Buffer.concat([encodeHello("push"), framed(large), framed("after")]);
   const received = () => again.reduce((sum, chunk) => sum + chunk.length, 0);
-  await waitUntil("all came on the second connection", () => received() >= expected.length);
+  await eventually("all came on the second connection", () => received() >= expected.length);
   t.true(Buffer.concat(again).equals(expected));
   t.like(dialer.stats(), { reconnects: 1, sent: 2, dropped: 0 });
 });
@@ -197,7 +197,7 @@ test("a peer that reads nothing costs no more than the queue, the oldest waiting
   });
   const queueBytesMax = 2_000_000;
   const dialer = link(t, at, { limits: { ...limits, queueBytesMax } });
-  await waitUntil("it is connected", () => dialer.stats().connected);
+  await eventually("it is connected", () => dialer.stats().connected);
   const frame = new Uint8Array(100_000);
   let given = 0;
   while (dialer.stats().dropped < 10 && given < 1000) {
@@ -218,9 +218,9 @@ test("a thousand small frames of one turn go out in few writes", async (t) => {
     socket.on("data", (chunk) => chunks.push(chunk.length));
   });
   const dialer = link(t, at);
-  await waitUntil("it is connected", () => dialer.stats().connected);
+  await eventually("it is connected", () => dialer.stats().connected);
   for (let count = 0; count < 1000; count++) dialer.send(Buffer.alloc(24));
-  await waitUntil("all came", () => chunks.reduce((sum, length) => sum + length, 0) === 8 + 1000 * 32);
+  await eventually("all came", () => chunks.reduce((sum, length) => sum + length, 0) === 8 + 1000 * 32);
   t.true(chunks.length <= 4, `${chunks.length} reads`);
 });
 
@@ -236,7 +236,7 @@ test("pair0 carries frames both ways, also between our two ends over every plain
     const replies: string[] = [];
     const dialer = link(t, listener.address, { protocol: "pair0", onFrame: (frame) => replies.push(text(frame)) });
     send(dialer, "a", "b", "x".repeat(200_000));
-    await waitUntil("all replies came", () => replies.length === 3);
+    await eventually("all replies came", () => replies.length === 3);
     t.deepEqual(replies, ["A", "B", "X".repeat(200_000)]);
     t.like(listener.stats(), { framesIn: 3, framesOut: 3 });
   }
@@ -248,27 +248,27 @@ test("a dialer cuts off a peer that answers with too large a frame", async (t) =
     socket.write(Buffer.concat([encodeHello("pair0"), Buffer.alloc(8, 1)]));
   });
   link(t, at, { protocol: "pair0", onClose: (reason) => reasons.push(reason) });
-  await waitUntil("it is cut off", () => reasons.length > 0);
+  await eventually("it is cut off", () => reasons.length > 0);
   t.is(reasons[0], "frameTooLarge");
 });
 
 test("with idleCheckMs, a link is checked although it carries nothing", async (t) => {
   const { listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address, { checkMs: 10, idleCheckMs: 20 });
-  await waitUntil("two checks were made", () => listener.stats().accepted >= 3);
+  await eventually("two checks were made", () => listener.stats().accepted >= 3);
   t.like(dialer.stats(), { connected: true, sent: 0, reconnects: 0, failedDials: 0 });
 });
 
 test("second connections show that a silent peer can be reached, and cost a good link nothing", async (t) => {
   const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address, { checkMs: 10 });
-  await waitUntil("two checks were made", () => {
+  await eventually("two checks were made", () => {
     send(dialer, "on");
     return listener.stats().accepted >= 3;
   });
   const { sent, queuedFrames, ...rest } = dialer.stats();
   t.like(rest, { connected: true, awayMs: 0, reconnects: 0, failedDials: 0, dropped: 0 });
-  await waitUntil("all came", () => frames.length === sent + queuedFrames);
+  await eventually("all came", () => frames.length === sent + queuedFrames);
 });
 
 test("a peer that sends frames is not checked", async (t) => {
@@ -281,9 +281,9 @@ test("a peer that sends frames is not checked", async (t) => {
   });
   t.teardown(() => listener.close());
   const dialer = link(t, listener.address, { protocol: "pair0", checkMs });
-  await waitUntil("it is connected", () => dialer.stats().connected);
+  await eventually("it is connected", () => dialer.stats().connected);
   const until = performance.now() + 1.2 * checkMs;
-  await waitUntil("a check would have been made", () => {
+  await eventually("a check would have been made", () => {
     send(dialer, "on");
     return performance.now() > until;
   });
@@ -301,7 +301,7 @@ test.serial("an answer that waits in the socket while this thread is busy preven
   t.teardown(() => listener.close());
   const answered = Promise.withResolvers();
   const dialer = link(t, listener.address, { protocol: "pair0", checkMs, onFrame: answered.resolve });
-  await waitUntil("it is connected", () => dialer.stats().connected);
+  await eventually("it is connected", () => dialer.stats().connected);
   send(dialer, "one");
   await answered.promise;
   await new Promise((resolve) => setTimeout(resolve, 100));
@@ -321,11 +321,11 @@ test("a peer that restarts just after an answer is found again at once", async (
   const answers: string[] = [];
   const onFrame = (frame: Uint8Array) => answers.push(text(frame));
   const dialer = link(t, listener.address, { protocol: "pair0", checkMs: 2 ** 30, onFrame });
-  await waitUntil("it is connected", () => dialer.stats().connected);
+  await eventually("it is connected", () => dialer.stats().connected);
   send(dialer, "one");
-  await waitUntil("it is answered", () => answers.length === 1);
+  await eventually("it is answered", () => answers.length === 1);
   connections[0]?.close("restarted");
-  await waitUntil("it is connected again", () => dialer.stats().connected && dialer.stats().reconnects === 1);
+  await eventually("it is connected again", () => dialer.stats().connected && dialer.stats().reconnects === 1);
   t.deepEqual(answers, ["one"]);
 });
 
@@ -340,9 +340,9 @@ test("a link follows its peer to another address, though the old one still takes
   const lookup: LookupFunction = (_, __, callback) => callback(null, [{ address: host, family: isIP(host) }]);
   const dialer = link(t, { ...at, host: "node1" }, { checkMs: 10, lookup });
   send(dialer, "one");
-  await waitUntil("it came", () => before.frames.length === 1);
+  await eventually("it came", () => before.frames.length === 1);
   host = other;
-  await waitUntil("the link has moved", () => {
+  await eventually("the link has moved", () => {
     send(dialer, "two");
     return after.frames.length > 0;
   });
@@ -355,7 +355,7 @@ test("close waits for queued frames", async (t) => {
   for (let count = 0; count < 50; count++) dialer.send(Buffer.alloc(100_000));
   await dialer.close(neverMs);
   t.like(dialer.stats(), { connected: false, queuedFrames: 0, sent: 50 });
-  await waitUntil("all came", () => frames.length === 50);
+  await eventually("all came", () => frames.length === 50);
   t.deepEqual(send(dialer, "late"), [false]);
 });
 
@@ -370,7 +370,7 @@ test("close waits for an absent peer that comes in time, and no longer than allo
   await Promise.all(closing);
   const took = performance.now() - start;
   t.true(took >= 199, `took ${took} ms`);
-  await waitUntil("the frame came", () => frames.length === 1);
+  await eventually("the frame came", () => frames.length === 1);
   t.is(dialers[1].stats().queuedFrames, 1);
 });
 
@@ -385,10 +385,10 @@ test("while nobody answers, the other address is tried in turn, and the link sta
   let elsewhere: Address | undefined;
   const dialer = link(t, old, { otherwise: () => elsewhere, checkMs: 30 });
   send(dialer, "one");
-  await waitUntil("some tries failed", () => dialer.stats().failedDials >= 2);
+  await eventually("some tries failed", () => dialer.stats().failedDials >= 2);
   const { frames, listener } = await pull(t, now);
   elsewhere = now;
-  await waitUntil("it came", () => frames.length === 1);
+  await eventually("it came", () => frames.length === 1);
   for (let i = 0; i < 4; i++) {
     send(dialer, "more");
     await new Promise((resolve) => setTimeout(resolve, 40));
@@ -397,13 +397,13 @@ test("while nobody answers, the other address is tried in turn, and the link sta
   await listener.close();
   const moved = await pull(t, old);
   send(dialer, "two");
-  await waitUntil("it came at the first address", () => moved.frames.length > 0);
+  await eventually("it came at the first address", () => moved.frames.length > 0);
 });
 
 test("attempts that find no listener are reported, and those that a listener drops are not", async (t) => {
   const refusals = { missing: 0, dropping: 0 };
   link(t, address(`ipc://${temporaryFolder(t)}/none.sock`), { onRefused: () => refusals.missing++ });
   const dropped = link(t, await rawServer(t, (socket) => socket.destroy()), { onRefused: () => refusals.dropping++ });
-  await waitUntil("both have failed twice", () => refusals.missing >= 2 && dropped.stats().failedDials >= 2);
+  await eventually("both have failed twice", () => refusals.missing >= 2 && dropped.stats().failedDials >= 2);
   t.is(refusals.dropping, 0);
 });

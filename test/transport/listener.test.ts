@@ -3,8 +3,8 @@ import test, { type ExecutionContext } from "ava";
 import type { CloseReason, Connection } from "../../transport/connection.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { type Listener, type ListenerConfig, listen } from "../../transport/listener.ts";
+import { eventually } from "../eventually.ts";
 import { address, framed, limits, type RawPeer, rawPeer, temporaryFolder, text } from "./setting.ts";
-import { waitUntil } from "./wait-until.ts";
 
 type Heard = { listener: Listener; frames: string[]; opened: Connection[]; closed: CloseReason[] };
 
@@ -29,13 +29,13 @@ async function hear(t: ExecutionContext, config: Partial<ListenerConfig> = {}): 
 async function honest(t: ExecutionContext, heard: Heard): Promise<RawPeer> {
   const peer = await rawPeer(t, heard.listener.address);
   peer.socket.write(encodeHello("push"));
-  await waitUntil("the hello arrives", () => peer.received().length === 8);
+  await eventually("the hello arrives", () => peer.received().length === 8);
   return peer;
 }
 
 async function stillHeard(t: ExecutionContext, heard: Heard, peer: RawPeer): Promise<void> {
   peer.socket.write(framed("still here"));
-  await waitUntil("the honest peer is heard", () => heard.frames.includes("still here"));
+  await eventually("the honest peer is heard", () => heard.frames.includes("still here"));
   t.false(peer.closed());
 }
 
@@ -44,7 +44,7 @@ test("hellos are exchanged and frames come in order, with the hello in the same 
   const peer = await rawPeer(t, heard.listener.address);
   const bytes = Buffer.concat([encodeHello("push"), framed("one"), framed(""), framed("three")]);
   peer.socket.write(bytes);
-  await waitUntil("all frames came", () => heard.frames.length === 3);
+  await eventually("all frames came", () => heard.frames.length === 3);
   t.deepEqual(peer.received(), Buffer.from(encodeHello("pull")));
   const slow = await rawPeer(t, heard.listener.address);
   slow.socket.setNoDelay(true);
@@ -52,11 +52,11 @@ test("hellos are exchanged and frames come in order, with the hello in the same 
     slow.socket.write(Buffer.of(byte));
     await sleep(1);
   }
-  await waitUntil("all frames came again", () => heard.frames.length === 6);
+  await eventually("all frames came again", () => heard.frames.length === 6);
   t.deepEqual(heard.frames, ["one", "", "three", "one", "", "three"]);
   t.like(heard.listener.stats(), { open: 2, halfOpen: 0, accepted: 2, framesIn: 6, bytesIn: 2 * bytes.length });
   slow.socket.destroy();
-  await waitUntil("the end is seen", () => heard.closed.length === 1);
+  await eventually("the end is seen", () => heard.closed.length === 1);
   t.deepEqual(heard.closed, ["peerClosed"]);
   t.regex(heard.opened[0]?.remote ?? "", /^tcp:\/\/127\.0\.0\.1:\d+$/);
 });
@@ -108,8 +108,8 @@ for (const [what, reason, act] of rogues) {
     const good = await honest(t, heard);
     const rogue = await rawPeer(t, heard.listener.address);
     act(rogue);
-    await waitUntil("the rogue is closed", () => rogue.closed());
-    await waitUntil("it is counted", () => heard.listener.stats().closed[reason] === 1);
+    await eventually("the rogue is closed", () => rogue.closed());
+    await eventually("it is counted", () => heard.listener.stats().closed[reason] === 1);
     t.deepEqual(heard.listener.stats().closed, { [reason]: 1 });
     t.deepEqual(heard.frames, []);
     await stillHeard(t, heard, good);
@@ -126,10 +126,10 @@ test("many frames, each started late in the time of the one before, are no slow 
     await sleep(300);
     peer.socket.write(Buffer.concat([bytes.subarray(5), bytes.subarray(0, 5)]));
   }
-  await waitUntil("all came", () => heard.frames.length === 8);
+  await eventually("all came", () => heard.frames.length === 8);
   t.is(heard.closed.length, 0);
   peer.socket.write(bytes.subarray(5));
-  await waitUntil("the last came", () => heard.frames.length === 9);
+  await eventually("the last came", () => heard.frames.length === 9);
   await sleep(2_000);
   t.is(heard.closed.length, 0, "silence between frames is no slow drip");
 });
@@ -139,10 +139,10 @@ test("in a flood of connections the oldest unknown ones give way, and a member's
   const good = await honest(t, heard);
   heard.listener.known(heard.opened[0] as Connection, "node 1");
   const flood = await Promise.all(Array.from({ length: 30 }, () => rawPeer(t, heard.listener.address)));
-  await waitUntil("the surplus is closed", () => flood.filter((peer) => peer.closed()).length >= 26);
+  await eventually("the surplus is closed", () => flood.filter((peer) => peer.closed()).length >= 26);
   t.like(heard.listener.stats(), { accepted: 31, refused: 26 });
   await stillHeard(t, heard, good);
-  await waitUntil("the half-open ones time out", () => heard.listener.stats().halfOpen === 0);
+  await eventually("the half-open ones time out", () => heard.listener.stats().halfOpen === 0);
   t.is(heard.listener.stats().closed.handshakeTimeout, 4);
   await stillHeard(t, heard, await honest(t, heard));
 });
@@ -155,7 +155,7 @@ test("where all places are members', the one with the most connections loses its
     heard.listener.known(heard.opened.at(-1) as Connection, member);
   }
   await stillHeard(t, heard, await honest(t, heard));
-  await waitUntil("one has given way", () => heard.closed.length === 1);
+  await eventually("one has given way", () => heard.closed.length === 1);
   t.deepEqual(
     peers.map((peer) => peer.closed()),
     [false, true, false, false],
@@ -166,7 +166,7 @@ test("where too much is queued for all together, the one that reads the least is
   const heard = await hear(t, { protocol: "pair0", limits: { ...limits, queueBytesMax: 64 * 1024 * 1024 } });
   const peers = await Promise.all([0, 1, 2].map(() => rawPeer(t, heard.listener.address)));
   for (const { socket } of peers) socket.write(encodeHello("pair0"));
-  await waitUntil("all are open", () => heard.opened.length === 3);
+  await eventually("all are open", () => heard.opened.length === 3);
   const [idle, reader] = heard.opened;
   const deaf = peers.find(({ socket }) => heard.opened[2]?.remote.endsWith(`:${socket.localPort}`));
   deaf?.socket.pause();
@@ -176,7 +176,7 @@ test("where too much is queued for all together, the one that reads the least is
   t.is(heard.closed.length, 0);
   t.true(heard.listener.relieve(8 * 1024 * 1024) <= 8 * 1024 * 1024);
   t.deepEqual(heard.closed, ["app: did not read what it got"]);
-  await waitUntil("the others are left", () => heard.listener.stats().open === 2);
+  await eventually("the others are left", () => heard.listener.stats().open === 2);
 });
 
 test("a connection that nobody knows after its time is closed, unless its owner does not read", async (t) => {
@@ -188,7 +188,7 @@ test("a connection that nobody knows after its time is closed, unless its owner 
   await sleep(300);
   t.false(unknown.closed(), "nobody could have heard it");
   isReading = true;
-  await waitUntil("it is closed", () => unknown.closed());
+  await eventually("it is closed", () => unknown.closed());
   t.deepEqual(heard.closed, ["app: did not say who it is"]);
   await stillHeard(t, heard, known);
 });
@@ -206,7 +206,7 @@ test("a paused connection is not read until it is resumed, and then nothing is m
   const count = 2000;
   const wire = framed(Buffer.alloc(20_000));
   for (let at = 0; at < count; at++) peer.socket.write(wire);
-  await waitUntil("it paused", () => sizes.length === 3);
+  await eventually("it paused", () => sizes.length === 3);
   let before = -1;
   while (before !== peer.socket.writableLength) {
     before = peer.socket.writableLength;
@@ -218,7 +218,7 @@ test("a paused connection is not read until it is resumed, and then nothing is m
   await sleep(400);
   t.is(heard.closed.length, 0, "the slow-drip clock stands still");
   heard.opened[0]?.resume();
-  await waitUntil("all frames came", () => sizes.length === count);
+  await eventually("all frames came", () => sizes.length === count);
   t.true(sizes.every((size) => size === 20_000));
 });
 
@@ -235,7 +235,7 @@ test("pausing on every frame and resuming later keeps the order", async (t) => {
   const peer = await honest(t, heard);
   const sent = Array.from({ length: 200 }, (_, at) => `frame ${at}`);
   peer.socket.write(Buffer.concat(sent.map((one) => framed(one))));
-  await waitUntil("all came", () => frames.length === sent.length);
+  await eventually("all came", () => frames.length === sent.length);
   t.deepEqual(frames, sent);
 });
 
@@ -249,7 +249,7 @@ test("no frame is given out after close, though it lay in the same packet", asyn
   });
   const peer = await honest(t, heard);
   peer.socket.write(Buffer.concat([framed("one"), framed("two")]));
-  await waitUntil("it is closed", () => peer.closed());
+  await eventually("it is closed", () => peer.closed());
   t.deepEqual(frames, ["one"]);
   t.deepEqual(heard.closed, ["app: had enough"]);
 });
@@ -260,9 +260,9 @@ test("a peer that never reads costs its queue: further frames are refused and co
   const [deaf, good] = [await rawPeer(t, heard.listener.address), await rawPeer(t, heard.listener.address)];
   deaf.socket.pause();
   deaf.socket.write(encodeHello("pair0"));
-  await waitUntil("the first is open", () => heard.opened.length === 1);
+  await eventually("the first is open", () => heard.opened.length === 1);
   good.socket.write(encodeHello("pair0"));
-  await waitUntil("both are open", () => heard.opened.length === 2);
+  await eventually("both are open", () => heard.opened.length === 2);
   const frame = new Uint8Array(50_000);
   let refused = 0;
   for (let count = 0; count < 1000 && refused < 7; count++) {
@@ -274,7 +274,7 @@ test("a peer that never reads costs its queue: further frames are refused and co
   t.is(heard.listener.stats().dropped, 7);
   t.true(heard.opened[1]?.send(Buffer.from("reply")));
   const expected = Buffer.concat([encodeHello("pair0"), framed("reply")]);
-  await waitUntil("the other gets its reply", () => good.received().equals(expected));
+  await eventually("the other gets its reply", () => good.received().equals(expected));
   t.is(heard.listener.stats().open, 2);
 });
 
@@ -282,11 +282,11 @@ test("a peer of a push listener that sends anything is closed", async (t) => {
   const heard = await hear(t, { protocol: "push" });
   const peer = await rawPeer(t, heard.listener.address);
   peer.socket.write(encodeHello("pull"));
-  await waitUntil("it is open", () => heard.opened.length === 1);
+  await eventually("it is open", () => heard.opened.length === 1);
   t.true(heard.opened[0]?.send(Buffer.from("work")));
-  await waitUntil("it got the frame", () => peer.received().length === 8 + 12);
+  await eventually("it got the frame", () => peer.received().length === 8 + 12);
   peer.socket.write("x");
-  await waitUntil("it is closed", () => peer.closed());
+  await eventually("it is closed", () => peer.closed());
   t.deepEqual(heard.closed, ["unexpectedFrame"]);
 });
 
@@ -300,7 +300,7 @@ test("over ipc frames carry the type byte 1, and another type closes the connect
   const heard = await hear(t, { address: address(`ipc://${temporaryFolder(t)}/n.sock`) });
   const peer = await rawPeer(t, heard.listener.address);
   peer.socket.write(Buffer.concat([encodeHello("push"), Buffer.of(1), framed("over ipc"), Buffer.of(0), framed("no")]));
-  await waitUntil("it is closed", () => peer.closed());
+  await eventually("it is closed", () => peer.closed());
   t.deepEqual(heard.frames, ["over ipc"]);
   t.deepEqual(heard.closed, ["badFrameType"]);
   t.regex(heard.opened[0]?.remote ?? "", /^ipc:\/\/.*n\.sock#1$/);
@@ -309,9 +309,9 @@ test("over ipc frames carry the type byte 1, and another type closes the connect
 test("close ends open and half-open connections and may be called twice", async (t) => {
   const heard = await hear(t);
   const peers = [await honest(t, heard), await rawPeer(t, heard.listener.address)];
-  await waitUntil("both are accepted", () => heard.listener.stats().halfOpen === 1);
+  await eventually("both are accepted", () => heard.listener.stats().halfOpen === 1);
   await Promise.all([heard.listener.close(), heard.listener.close()]);
-  await waitUntil("both are closed", () => peers.every((peer) => peer.closed()));
+  await eventually("both are closed", () => peers.every((peer) => peer.closed()));
   t.deepEqual(heard.closed, ["shutdown"]);
   t.like(heard.listener.stats(), { open: 0, halfOpen: 0, closed: { shutdown: 2 } });
   await t.throwsAsync(rawPeer(t, heard.listener.address), { code: "ECONNREFUSED" });
@@ -321,12 +321,12 @@ test("unknown connections share a bound for unfinished frames, and a member has 
   const heard = await hear(t, { limits: { ...limits, frameMs: 60_000, unfinishedBytesMax: 200 } });
   const frame = framed("x".repeat(100));
   const member = await honest(t, heard);
-  await waitUntil("it is open", () => heard.opened.length === 1);
+  await eventually("it is open", () => heard.opened.length === 1);
   for (const connection of heard.opened) heard.listener.known(connection, "member");
   const peers = [member, await honest(t, heard), await honest(t, heard), await honest(t, heard)];
   for (const peer of peers) peer.socket.write(frame.subarray(0, 50));
-  await waitUntil("one is closed", () => peers.some((peer) => peer.closed()));
+  await eventually("one is closed", () => peers.some((peer) => peer.closed()));
   for (const peer of peers) if (!peer.closed()) peer.socket.write(frame.subarray(50));
-  await waitUntil("the others are heard", () => heard.frames.length === 3);
+  await eventually("the others are heard", () => heard.frames.length === 3);
   t.deepEqual([heard.closed, member.closed()], [["app: too many unfinished frames"], false]);
 });

@@ -9,10 +9,10 @@ import { formatAddress } from "../../transport/address.ts";
 import { dial } from "../../transport/dialer.ts";
 import type { DialerConfig } from "../../transport/dialer-connections.ts";
 import { type ListenerConfig, listen } from "../../transport/listener.ts";
+import { eventually } from "../eventually.ts";
 import { createAuthority } from "./certificates.ts";
 import { address, limits, text } from "./setting.ts";
 import { needing } from "./tool.ts";
-import { waitUntil } from "./wait-until.ts";
 
 const nngcat = needing("nngcat");
 const openssl = needing("openssl");
@@ -111,7 +111,7 @@ for (const { name, run, url, ours, catDials, catListens } of transports) {
     start(t, "--push0", "--dial", to, "--data", "hello", ...catDials);
     start(t, "--push0", "--dial", to, "--data", large, ...catDials);
     start(t, "--push0", "--dial", to, "--data", "", ...catDials);
-    await waitUntil("all came", () => frames.length === 3);
+    await eventually("all came", () => frames.length === 3);
     t.deepEqual(frames.sort(), ["", "hello", large]);
   });
 
@@ -121,7 +121,7 @@ for (const { name, run, url, ours, catDials, catListens } of transports) {
     const sent = [..."abcdefghij"].map((letter) => letter.repeat(10_000));
     for (const one of sent) dialer.send(Buffer.from(one));
     const cat = start(t, "--pull0", "--listen", at, "--raw", ...catListens);
-    await waitUntil("all came", () => cat.output().length === 100_000);
+    await eventually("all came", () => cat.output().length === 100_000);
     t.is(cat.output(), sent.join(""));
     t.like(dialer.stats(), { sent: 10, dropped: 0, reconnects: 0 });
   });
@@ -129,7 +129,7 @@ for (const { name, run, url, ours, catDials, catListens } of transports) {
   run.run(`nngcat as pair0 asks our listener over ${name}${run.note}`, async (t) => {
     const { frames, listener } = await hear(t, { address: address(await url()), protocol: "pair0", ...ours }, true);
     const cat = start(t, "--pair0", "--dial", formatAddress(listener.address), "--data", "ping", "--raw", ...catDials);
-    await waitUntil("the answer came", () => cat.output() === "pong");
+    await eventually("the answer came", () => cat.output() === "pong");
     t.deepEqual(frames, ["ping"]);
   });
 
@@ -141,7 +141,7 @@ for (const { name, run, url, ours, catDials, catListens } of transports) {
     const cat = start(t, "--pair0", "--listen", at, "--data", "ping", "--raw", ...catListens);
     const dialer = link(t, { address: address(at), protocol: "pair0", ...ours, onFrame });
     dialer.send(Buffer.from("pong"));
-    await waitUntil("both heard", () => heard.length > 0 && cat.output().length > 0);
+    await eventually("both heard", () => heard.length > 0 && cat.output().length > 0);
     t.is(heard[0], "ping");
     t.is(cat.output(), "pong");
   });
@@ -153,7 +153,7 @@ secureRun.run(`nngcat without a certificate is not let in${secureRun.note}`, asy
   const { frames, listener } = await hear(t, { address: address(await tls.url()), protocol: "pull", ...tls.ours });
   const trusting = ["--cacert", authority?.caFile ?? ""];
   start(t, "--push0", "--dial", formatAddress(listener.address), "--data", "hello", "--async", ...trusting);
-  await waitUntil("it is refused", () =>
+  await eventually("it is refused", () =>
     Object.keys(listener.stats().closed).some((reason) => reason.startsWith("tls:")),
   );
   t.deepEqual(frames, []);

@@ -9,10 +9,10 @@ import type { TlsOptions } from "../../transport/credentials.ts";
 import { type Dialer, dial } from "../../transport/dialer.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { type Listener, type ListenerConfig, listen } from "../../transport/listener.ts";
+import { eventually } from "../eventually.ts";
 import { createAuthority } from "./certificates.ts";
 import { address, limits, rawPeer, text } from "./setting.ts";
 import { needing } from "./tool.ts";
-import { waitUntil } from "./wait-until.ts";
 
 const { run, note } = needing("openssl");
 const folder = mkdtempSync(join(tmpdir(), "juno-tls-"));
@@ -75,7 +75,7 @@ run(`members talk, by IP address and by host name${note}`, async (t) => {
     const large = Buffer.alloc(900_000, host);
     dialer.send(Buffer.from("small"));
     dialer.send(large);
-    await waitUntil("both came", () => frames.length === 2);
+    await eventually("both came", () => frames.length === 2);
     t.is(text(frames[0] ?? Buffer.of()), "small");
     t.true(large.equals(frames[1] ?? Buffer.of()));
     await dialer.close(5000);
@@ -87,10 +87,10 @@ run(`a dialer of another authority is refused and counted, members are served on
   // The stranger trusts us, so that it is our check that refuses.
   const stranger = link(t, listener, { ...member("stranger"), ca: member("n0").ca });
   stranger.send(Buffer.from("let me in"));
-  await waitUntil("it failed twice", () => stranger.stats().failedDials >= 2);
+  await eventually("it failed twice", () => stranger.stats().failedDials >= 2);
   t.true(count(listener, /^tls: /) >= 1, JSON.stringify(listener.stats()));
   link(t, listener, member("n1")).send(Buffer.from("member"));
-  await waitUntil("the member is heard", () => frames.length === 1);
+  await eventually("the member is heard", () => frames.length === 1);
   t.is(text(frames[0] ?? Buffer.of()), "member");
   t.is(stranger.stats().sent, 0);
 });
@@ -99,7 +99,7 @@ run(`strangers that hold all places in the middle of their handshake keep no mem
   const { listener, frames } = await serve(t, { limits: { ...limits, connectionsMax: 4 } });
   const strangers = await Promise.all(Array.from({ length: 8 }, () => rawPeer(t, listener.address)));
   link(t, listener, member("n1")).send(Buffer.from("member"));
-  await waitUntil("the member is heard", () => frames.length === 1);
+  await eventually("the member is heard", () => frames.length === 1);
   t.true(strangers.filter((one) => one.closed()).length >= 5);
   t.is(listener.stats().refused, 5);
   await listener.close();
@@ -110,9 +110,9 @@ run(`places come back when their TLS connections end${note}`, async (t) => {
   for (let count = 1; count <= 5; count++) {
     const dialer = link(t, listener, member("n1"));
     dialer.send(Buffer.from("again"));
-    await waitUntil("it is heard", () => frames.length === count);
+    await eventually("it is heard", () => frames.length === count);
     await dialer.close(1000);
-    await waitUntil("it has left", () => listener.stats().open === 0);
+    await eventually("it has left", () => listener.stats().open === 0);
   }
   t.is(listener.stats().refused, 0);
 });
@@ -125,8 +125,8 @@ run(`a dialer without a certificate is refused${note}`, async (t) => {
   t.teardown(() => socket.destroy());
   socket.on("error", () => undefined);
   socket.write(encodeHello("push"));
-  await waitUntil("it is closed", () => socket.closed);
-  await waitUntil("it is counted", () => count(listener, /^tls: .*CERTIFICATE/) === 1);
+  await eventually("it is closed", () => socket.closed);
+  await eventually("it is counted", () => count(listener, /^tls: .*CERTIFICATE/) === 1);
   t.like(listener.stats(), { open: 0, halfOpen: 0 });
 });
 
@@ -134,7 +134,7 @@ run(`a listener of another authority gets no frame${note}`, async (t) => {
   const { listener, frames } = await serve(t, { tls: { ...member("stranger"), ca: member("n0").ca } });
   const dialer = link(t, listener, member("n1"));
   dialer.send(Buffer.from("secret"));
-  await waitUntil("it failed twice", () => dialer.stats().failedDials >= 2);
+  await eventually("it failed twice", () => dialer.stats().failedDials >= 2);
   t.regex(dialer.stats().lastFailure ?? "", /^socket: .*(CERT|SIGNATURE|ISSUER)/);
   t.deepEqual(frames, []);
   t.is(dialer.stats().queuedFrames, 1);
@@ -144,7 +144,7 @@ run(`a member under another host name than its certificate's gets no frame${note
   const { listener } = await serve(t);
   const dialer = link(t, listener, member("n1"), "other.test");
   dialer.send(Buffer.from("secret"));
-  await waitUntil("it failed", () => dialer.stats().failedDials >= 1);
+  await eventually("it failed", () => dialer.stats().failedDials >= 1);
   t.is(dialer.stats().lastFailure, "socket: ERR_TLS_CERT_ALTNAME_INVALID");
 });
 
@@ -152,10 +152,10 @@ run(`peers that speak no TLS or nothing are closed in time and free their places
   const { listener, frames } = await serve(t, { limits: { ...limits, handshakeMs: 2_000, connectionsMax: 2 } });
   const [plain, silent] = [await rawPeer(t, listener.address), await rawPeer(t, listener.address)];
   plain.socket.write(encodeHello("push"));
-  await waitUntil("both are closed", () => plain.closed() && silent.closed());
+  await eventually("both are closed", () => plain.closed() && silent.closed());
   t.is(count(listener, /^tls: /), 2);
   link(t, listener, member("n1")).send(Buffer.from("member"));
-  await waitUntil("the member is heard", () => frames.length === 1);
+  await eventually("the member is heard", () => frames.length === 1);
 });
 
 run(`pause stops reading over TLS too${note}`, async (t) => {
@@ -172,23 +172,23 @@ run(`pause stops reading over TLS too${note}`, async (t) => {
   const dialer = link(t, listener, member("n1"));
   // Below the queue's bytes, above what the kernel's buffers take.
   for (let at = 0; at < 100; at++) dialer.send(new Uint8Array(80_000));
-  await waitUntil("the first came", () => sizes.length === 1);
+  await eventually("the first came", () => sizes.length === 1);
   await new Promise((resolve) => setTimeout(resolve, 300));
   t.is(sizes.length, 1);
   t.true(listener.stats().bytesIn < 400_000);
   paused?.resume();
-  await waitUntil("all came", () => sizes.length === 100);
+  await eventually("all came", () => sizes.length === 100);
 });
 
 run(`close leaves no connection, also in the midst of a handshake${note}`, async (t) => {
   const { listener } = await serve(t, { limits: { ...limits, handshakeMs: 60_000 } });
   const silent = await rawPeer(t, listener.address);
-  await waitUntil("it is accepted", () => listener.stats().accepted === 1);
+  await eventually("it is accepted", () => listener.stats().accepted === 1);
   let closed = false;
   const closing = listener.close().then(() => {
     closed = true;
   });
-  await waitUntil("both ends are closed", () => silent.closed() && closed);
+  await eventually("both ends are closed", () => silent.closed() && closed);
   await closing;
   t.like(listener.stats(), { open: 0, halfOpen: 0 });
 });

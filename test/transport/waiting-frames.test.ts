@@ -6,8 +6,8 @@ import type { Connection } from "../../transport/connection.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { listen } from "../../transport/listener.ts";
 import type { NodeId } from "../../wire/types.ts";
+import { eventually } from "../eventually.ts";
 import { address, limits, rawPeer, temporaryFolder, text } from "./setting.ts";
-import { waitUntil } from "./wait-until.ts";
 
 test("a small frame that waits for a slow reader lets go of its slab", async (t) => {
   const opened = Promise.withResolvers<Connection>();
@@ -25,14 +25,14 @@ test("a small frame that waits for a slow reader lets go of its slab", async (t)
   peer.socket.pause().write(encodeHello("pair0"));
   const connection = await opened.promise;
   connection.send(Buffer.alloc(4_000_000));
-  await waitUntil("the write has begun", () => peer.socket.bytesRead > 1000);
+  await eventually("the write has begun", () => peer.socket.bytesRead > 1000);
   const slab = Buffer.alloc(32 * 1024, "a");
   connection.send(slab.subarray(0, 5));
   // A frame that still viewed the slab would go out with these bytes.
   slab.fill("b");
   peer.socket.resume();
   const last = (): string => text(peer.received().subarray(-5));
-  await waitUntil("the small frame came", () => /^[ab]+$/.test(last()));
+  await eventually("the small frame came", () => /^[ab]+$/.test(last()));
   t.is(last(), "aaaaa");
 });
 
@@ -61,6 +61,6 @@ test("a client's waiting frames end with their connection, so none overtakes tho
     onFrame: () => undefined,
   });
   t.teardown(() => links.close(0));
-  await waitUntil("the new frame came", () => frames.includes("new"));
+  await eventually("the new frame came", () => frames.includes("new"));
   t.deepEqual(frames, ["new"]);
 });

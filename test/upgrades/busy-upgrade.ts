@@ -10,7 +10,8 @@ import { newestRules } from "../../hopper/ir/rules.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { type Entry, openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { junoEntry } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { blocksOf, follow } from "../package/follow-page.ts";
 import { type OldCluster, startOldCluster } from "./old-cluster.ts";
 import {
@@ -41,7 +42,6 @@ export function testUpgrade({ version, commit, rules }: Release, layout: string)
 }
 
 async function upgrade(t: ExecutionContext, released: string, rules: number, layout: string): Promise<void> {
-  t.timeout(600_000);
   const running = await startOldCluster(t, released, layout);
   const { reader, north, east, old, juno, at } = running;
   await old.juno("books", "open", "trade", "--currency", "USD");

@@ -14,7 +14,8 @@ import { audit, type CommittedCommand } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
-import { clusterOf, eventually } from "../e2e/cluster-processes.ts";
+import { clusterOf } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { unpack } from "./unpack.ts";
 
 const written = new URL("0.1/", import.meta.url);
@@ -73,7 +74,6 @@ test("each node's ledger audits and replays to the hashes that version 0.1 gave 
 });
 
 test("today's nodes continue from the folders", async (t) => {
-  t.timeout(240_000);
   const layout = unpacked(t);
   const cluster = clusterOf(layout);
   t.teardown(() => cluster.dispose());

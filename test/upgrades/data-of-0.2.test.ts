@@ -9,7 +9,8 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
-import { clusterOf, eventually } from "../e2e/cluster-processes.ts";
+import { clusterOf } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -61,7 +62,6 @@ test.serial("its archive and backups audit, answer queries, and make a new node"
 });
 
 test.serial("nodes and gateway continue from its folders", async (t) => {
-  t.timeout(240_000);
   for (const node of [0, 1, 2])
     cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_THREADS_LAYOUT: "single" });
   await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");

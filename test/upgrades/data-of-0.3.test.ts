@@ -8,7 +8,8 @@ import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
 import { checkReplay } from "./check-replay.ts";
 import { junoIn, startGateway } from "./programs.ts";
@@ -88,7 +89,6 @@ test.serial(
 );
 
 test.serial("its certificates connect a client and a node, and its authority renews them", async (t) => {
-  t.timeout(120_000);
   const folder = unpackFor(t, "tls");
   const ports = await freePorts(2, "127.0.0.1");
   for (const file of globSync(join(folder, "*/config.toml"))) {
@@ -110,7 +110,6 @@ test.serial("its certificates connect a client and a node, and its authority ren
 });
 
 test.serial("nodes, gateway and mirror continue from its files", async (t) => {
-  t.timeout(240_000);
   for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });
   await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
   const url = await startGateway(dir, t);

@@ -6,7 +6,8 @@ import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
 import { checkReplay } from "./check-replay.ts";
@@ -85,7 +86,6 @@ test.serial("its past receipts and its disclosure verify", async (t) => {
 test.serial(
   "a stopped cluster of 0.4 starts whole: nodes, books, callers, deals and the mirror, also under rules 5",
   async (t) => {
-    t.timeout(360_000);
     // The quorum needs node1.
     t.regex(read("node1/key.pem"), /BEGIN ENCRYPTED PRIVATE KEY/);
     for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });

@@ -9,7 +9,8 @@ import { inForceAt, readConfigurations } from "../../ledger/store/configuration-
 import { readTermProof } from "../../ledger/store/term-proof-row.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, oneThread } from "../e2e/cluster-processes.ts";
+import { clusterOf, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { checkReplay } from "./check-replay.ts";
 import { junoIn } from "./programs.ts";
 import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";

@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
-import { eventually, junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { askAt, writeConfig } from "../gateway/configured-gateway.ts";
 import { testWith, unpackReleased } from "./released.ts";
@@ -35,7 +36,6 @@ testWith(
 );
 
 async function goBack(t: ExecutionContext, commit: string, rules: number): Promise<void> {
-  t.timeout(300_000);
   const cluster = await makeCluster(1, 2, 1, rules);
   t.teardown(() => cluster.dispose());
   const { dir } = cluster.layout;

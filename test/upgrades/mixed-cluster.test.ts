@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
-import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { testWith, unpackReleased } from "./released.ts";
 import { lastRelease } from "./releases.ts";
 
@@ -15,7 +16,6 @@ testWith(
 );
 
 async function runMixed(t: ExecutionContext, released: string, rules: number): Promise<void> {
-  t.timeout(300_000);
   const cluster = await makeCluster(4, 2, 0, rules);
   t.teardown(() => cluster.dispose());
   const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
@@ -74,7 +74,6 @@ testWith(
   lastRelease.commit,
   `large batches go in parts in every layout, but never to a node of ${lastRelease.version}`,
   async (t) => {
-    t.timeout(300_000);
     const cluster = await makeCluster(4, 2, 0, lastRelease.rules);
     t.teardown(() => cluster.dispose());
     const patient = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };

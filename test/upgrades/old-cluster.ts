@@ -11,7 +11,8 @@ import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, eventually, rareHeartbeats, type TestCluster } from "../e2e/cluster-processes.ts";
+import { clusterOf, rareHeartbeats, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { type CheckoutReader, dismiss, newReader, untilGateway } from "../pages/reader.ts";
 import { unpackReleased } from "./released.ts";
 

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
 import type { DealStep, Result } from "../../sdk/types.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import type { OldCluster, Party } from "./old-cluster.ts";
 
 export type User<T> = {
@@ -41,7 +41,7 @@ function whenAvailable<T>(send: () => Promise<T>): Promise<T> {
       const isDown = (error.status === 503 && error.effect === "never") || / is not available: /.test(error.message);
       return isDown ? undefined : Promise.reject(error);
     });
-  return eventually("a gateway", attempt, 120_000);
+  return eventually("a gateway", attempt);
 }
 
 /** One sends to the nodes, and one through North's gateway. A third one is of this version. */
@@ -116,7 +116,7 @@ export async function startDeal({
           .next()
           .catch(() => undefined)
       )?.value ?? undefined;
-    await eventually(`step ${round}`, hasRead, 120_000);
+    await eventually(`step ${round}`, hasRead);
     return whenAvailable(() => send(round));
   };
   return { id, ...repeat(1_000, step) };

@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { dirname, join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { junoEntry } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 
 /** Runs a verb for the cluster in `dir`, checks its exit code, and returns all that it printed. */
 export async function junoIn(dir: string, t: ExecutionContext, code: number, ...args: string[]): Promise<string> {

@@ -6,7 +6,8 @@ import { noteDifference } from "../../cluster/files/left-file.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { clusterOf, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { junoIn, printed, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -14,7 +15,6 @@ const settings = { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" };
 const lastCell = "get cells[511984]";
 
 function open(t: ExecutionContext, name: string) {
-  t.timeout(240_000);
   const dir = unpack(new URL(`0.3/${name}/`, import.meta.url), "juno-data");
   const layout = findCluster(dir);
   if (!layout.ok) throw new Error(layout.reason);

@@ -19,10 +19,9 @@ import { type Incoming, isOfClient } from "../../../cluster/threads/receiver-con
 import { createFrameReader, encodeFrames } from "../../../transport/frame.ts";
 import { encodeHello } from "../../../transport/hello.ts";
 import { frameBytesMax } from "../../../wire/limits.ts";
-import { eventually } from "../../e2e/cluster-processes.ts";
+import { eventually } from "../../eventually.ts";
 
 const setup = { name: "test", listenClients: "tcp://127.0.0.1:0", tls: undefined, queueBytesMax: 4 * frameBytesMax };
-const until = (what: string, holds: () => boolean) => eventually(what, async () => holds() || undefined);
 const numbered = (count: number, bytes = 4) =>
   Array.from({ length: count }, (_, i) => {
     const frame = Buffer.alloc(bytes);
@@ -75,11 +74,11 @@ test.serial("each of many clients gets its own answers in order", async (t) => {
     clients[i % clients.length]?.send([frame]);
     if (i % 10 === 0) await sleep(1);
   }
-  await until("all answers", () => clients.every(({ answers }) => answers.length === 40));
+  await eventually("all answers", () => clients.every(({ answers }) => answers.length === 40));
   for (const [own, { answers }] of clients.entries())
     t.deepEqual(numbersOf(answers), numbersOf(sent.filter((_, i) => i % clients.length === own)));
   for (const { socket } of clients) socket.destroy();
-  await until("all closings", () => closed.length === clients.length);
+  await eventually("all closings", () => closed.length === clients.length);
   t.true(closed.every(isOfClient));
 });
 
@@ -95,7 +94,7 @@ test.serial("frames that wait keep a bounded amount of other frames' memory", as
   for (const part of [sent.slice(0, 1), sent.slice(1)]) {
     const count = frames.length + part.length;
     send(part);
-    await until("the frames", () => frames.length === count);
+    await eventually("the frames", () => frames.length === count);
   }
   t.deepEqual(numbersOf(frames), numbersOf(sent));
   const views = frames.filter((frame) => frame.buffer.byteLength > frame.length);
@@ -116,11 +115,11 @@ for (const [what, brake] of Object.entries(brakes)) {
     });
     const sent = numbered(4000, 1000);
     (await dial()).send(sent);
-    await until("a frame", () => frames.length > 0);
+    await eventually("a frame", () => frames.length > 0);
     await sleep(300);
     t.true(frames.length * 1000 <= connectionAheadMax, `${frames.length} frames`);
     brake(link, first ?? 0, false);
-    await until("all frames", () => frames.length === sent.length);
+    await eventually("all frames", () => frames.length === sent.length);
     t.deepEqual(numbersOf(frames), numbersOf(sent));
   });
 }
@@ -136,10 +135,10 @@ test.serial("floods that together outrun the receiver leave a turn to the newest
   const quiet = await dial();
   const flood = Buffer.concat(encodeFrames(numbered(256, 8192), "stream"));
   for (const { socket } of flooders) socket.write(flood);
-  await until("a congestion", () => frames.length * 8192 > 2 * aheadMax);
+  await eventually("a congestion", () => frames.length * 8192 > 2 * aheadMax);
   const sentAt = frames.length;
   quiet.send(numbered(1));
-  await until("the quiet frame", () => quietAt >= 0);
+  await eventually("the quiet frame", () => quietAt >= 0);
   isSlow = false;
   // A round of all connections, and the two messages on their way.
   t.true((quietAt - sentAt) * 8192 <= 7 * aheadMax, `after ${quietAt - sentAt} frames`);
@@ -149,7 +148,7 @@ test.serial("no frame follows the one at which the receiver closes a connection"
   const { frames, closed, dial } = await start(t, (link, { connection }) => link.close(connection, "forged"));
   const { socket, send } = await dial();
   send(numbered(500));
-  await until("the closing", () => closed.length === 1 && socket.destroyed);
+  await eventually("the closing", () => closed.length === 1 && socket.destroyed);
   t.is(frames.length, 1);
 });
 
@@ -184,7 +183,7 @@ test.serial("frames in a row are offered as bounded runs, and those of a decline
   });
   const sent = [...numbered(500, 13), ...numbered(2, joinedBytesMax + 1), ...numbered(100, 1001)];
   (await dial()).send(sent);
-  await until("all frames", () => frames.length === sent.length);
+  await eventually("all frames", () => frames.length === sent.length);
   t.true(frames.every((frame, i) => sent[i]?.equals(frame)));
   t.is(Math.max(...runs.map(({ ends }) => ends.length)), runFramesMax);
   t.true(runs.every(({ data }) => data.length <= joinedBytesMax));

@@ -8,7 +8,8 @@ import { standardSource } from "../../../client/find-source.ts";
 import { checkReceipt, openLedger, postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { type RunningBooks, startBooks } from "../../books/running-books.ts";
-import { eventually, junoEntry } from "../../e2e/cluster-processes.ts";
+import { junoEntry } from "../../e2e/cluster-processes.ts";
+import { eventually } from "../../eventually.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;

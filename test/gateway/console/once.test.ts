@@ -5,7 +5,7 @@ import { standardSource } from "../../../client/find-source.ts";
 import { postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import type { Body } from "../../../wire/types.ts";
-import { eventually } from "../../e2e/cluster-processes.ts";
+import { eventually } from "../../eventually.ts";
 import { startShop } from "../shop.ts";
 import { executablePath } from "./launch-chromium.ts";
 import { openConsole } from "./open-console.ts";

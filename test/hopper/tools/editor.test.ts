@@ -26,7 +26,6 @@ const toNat =
   "`divDown`, `remainder` and `roundDown` return a Nat; `nat(i) else Fault` converts any Int; `int(n)` makes the other side an Int";
 
 withNeovim("an editor gets errors, types, definitions and formatting (needs nvim)", async (t) => {
-  t.timeout(180_000);
   const { path, remove } = temporaryFolder();
   t.teardown(remove);
   const setup = /```lua\n([^`]*)/.exec(readFileSync(join(root, "docs/hopper/tools.md"), "utf8"))?.[1] ?? "";
@@ -53,7 +52,6 @@ withNeovim("an editor gets errors, types, definitions and formatting (needs nvim
 });
 
 test("the server takes an editor's process id, and finds imports under any URI of a file", async (t) => {
-  t.timeout(180_000);
   const { path, remove } = temporaryFolder();
   t.teardown(remove);
   mkdirSync(join(path, "é 100%"));

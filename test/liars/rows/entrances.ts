@@ -5,8 +5,8 @@ import { encodeHello } from "../../../transport/hello.ts";
 import type { Evidence } from "../../../wire/durable.ts";
 import { greetingOf } from "../../../wire/greeting.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../../wire/types.ts";
+import { eventually } from "../../eventually.ts";
 import { folderFor, opened } from "../../ledger/signed-cluster.ts";
-import { waitUntil } from "../../transport/wait-until.ts";
 import { bodyOf } from "../../wire/bodies.ts";
 import { certificateOf, cluster, digest, frameOf, nodes, pointOf } from "../../wire/cluster.ts";
 import { type Encounter, type Limits, must } from "../behaviour.ts";
@@ -28,26 +28,26 @@ async function atEntrance(limits: Partial<Limits>, row: (entrance: Entrance) => 
   try {
     const honest = await entrance.peer();
     honest.write(framed(frameOf(greetingOf(1 as NodeId, self))));
-    await waitUntil("it is known whose the honest connection is", () => entrance.receiver.peers.all.size > 0);
+    await eventually("it is known whose the honest connection is", () => entrance.receiver.peers.all.size > 0);
     must(entrance.passed.splice(0).length === 1, "the greeting was not passed on");
     const count = await row(entrance);
     const before = entrance.passed.length;
     honest.write(framed(vote(1_000_000)));
-    await waitUntil("the honest peer is heard", () => entrance.passed.length > before);
+    await eventually("the honest peer is heard", () => entrance.passed.length > before);
     return count;
   } finally {
     await entrance.close();
   }
 }
 
-async function closedFor(entrance: Entrance, reason: string, count: number, ms?: number): Promise<void> {
+async function closedFor(entrance: Entrance, reason: string, count: number): Promise<void> {
   const closed = (): number => entrance.stats().closed[reason] ?? 0;
-  await waitUntil(`${count} connections are closed as ${reason}`, () => closed() >= count, ms);
+  await eventually(`${count} connections are closed as ${reason}`, () => closed() >= count);
 }
 
 async function refusedAs(entrance: Entrance, reason: string, count: number): Promise<void> {
   const seen = (): number => entrance.receiver.rejects[reason] ?? 0;
-  await waitUntil(`${count} are refused as ${reason}`, () => seen() >= count);
+  await eventually(`${count} are refused as ${reason}`, () => seen() >= count);
 }
 
 const knocking = { how: "loopback", family: "entrances" } as const;
@@ -144,7 +144,7 @@ export const entrances: readonly Encounter[] = [
         slow.write(framed(Buffer.alloc(2_000)).subarray(0, 8));
         const drip = setInterval(() => slow.write("x"), 20);
         try {
-          await closedFor(entrance, "handshakeTimeout", 2, limits.patienceMs);
+          await closedFor(entrance, "handshakeTimeout", 2);
           await closedFor(entrance, "frameTimeout", 2);
         } finally {
           clearInterval(drip);
@@ -168,7 +168,7 @@ export const entrances: readonly Encounter[] = [
           honest.write(Buffer.concat(votes));
         }
         await closedFor(entrance, "app: invalid signature", 10);
-        await waitUntil("all honest votes pass", () => entrance.passed.length >= 400);
+        await eventually("all honest votes pass", () => entrance.passed.length >= 400);
         must(entrance.passed.length === 400, "a forged vote was passed on");
         const checked = entrance.receiver.counters["signatures checked"] ?? 0;
         must(checked - 400 <= checked / 5, `${checked - 400} of ${checked} signatures checked were of the flood`);
@@ -200,10 +200,13 @@ export const entrances: readonly Encounter[] = [
           honest.write(framed(vote(10 + at)));
         }
         const { counters } = entrance.receiver;
-        await waitUntil("all has been read", () => (counters["peer frames"] ?? 0) > sent * (repeated.length * 100 + 1));
+        await eventually(
+          "all has been read",
+          () => (counters["peer frames"] ?? 0) > sent * (repeated.length * 100 + 1),
+        );
         // One more moment was under way when it began.
         const most = sent + repeated.length * (entrance.moments() + 1);
-        await waitUntil("the honest votes pass", () => entrance.passed.length >= sent + repeated.length);
+        await eventually("the honest votes pass", () => entrance.passed.length >= sent + repeated.length);
         must(entrance.passed.length <= most, `${entrance.passed.length} pieces of mail, ${most} are the most`);
         const checked = counters["signatures checked"] ?? 0;
         // The greeting's, and the first on each connection once more.
@@ -248,9 +251,9 @@ export const entrances: readonly Encounter[] = [
     run: (limits) =>
       atEntrance(limits, async (entrance) => {
         const storm = await Promise.all(Array.from({ length: 60 }, () => entrance.stranger()));
-        await waitUntil("some give way", () => entrance.stats().refused > 20, limits.patienceMs);
+        await eventually("some give way", () => entrance.stats().refused > 20);
         for (const socket of storm) socket.destroy();
-        await waitUntil("there is room again", () => entrance.stats().halfOpen === 0);
+        await eventually("there is room again", () => entrance.stats().halfOpen === 0);
         await entrance.peer();
         return storm.length;
       }),
@@ -266,8 +269,8 @@ export const entrances: readonly Encounter[] = [
         (await entrance.peer()).write(
           framed(frameOf({ $case: "timeout", value: { term: 2 as Term, node: 2 as NodeId } })),
         );
-        await waitUntil("the newcomer is heard", () => entrance.passed.length === 1);
-        await waitUntil("the strangers are closed", () => idle.every((socket) => socket.destroyed));
+        await eventually("the newcomer is heard", () => entrance.passed.length === 1);
+        await eventually("the strangers are closed", () => idle.every((socket) => socket.destroyed));
         must(
           entrance.stats().open === 2,
           `${entrance.stats().open} connections are open, not those of the two members`,

@@ -12,7 +12,7 @@ import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { runJunoHere } from "../../cli/juno-here.ts";
-import { eventually } from "../../e2e/cluster-processes.ts";
+import { eventually } from "../../eventually.ts";
 import { stopAll } from "../../package/follow-page.ts";
 import { type CheckoutReader, dismiss, newReader } from "../reader.ts";
 import { argumentsOf, examplesOf, type Topic, topics } from "./examples.ts";
@@ -30,7 +30,6 @@ type Options = {
 type Started = { readonly child: ChildProcessWithoutNullStreams; output: string };
 
 const checkout = join(import.meta.dirname, "../../..");
-const stepMsMax = 180_000;
 /** These need a shell, a standard input, or the reader's environment. All other lines run in this process, which is faster. */
 const needsProcess = /^(?!juno )|^juno (up|repl|hopper repl)\b| [<>] /;
 const covered = new Set<string>();
@@ -53,7 +52,6 @@ export function cover(topic: Topic, exceptions: readonly string[] = []): void {
 export function example(line: string, pattern: RegExp, { fill, effect, input, keepsRunning }: Options = {}): void {
   covered.add(line);
   test.serial(line, async (t) => {
-    t.timeout(stepMsMax);
     const filled = Object.entries(fill?.() ?? {}).reduce((text, [from, to]) => text.replace(from, () => to), line);
     const output = await (keepsRunning ? start(filled, pattern, input) : run(filled, 0, input));
     t.regex(effect === undefined ? output : await run(effect), pattern);
@@ -63,7 +61,6 @@ export function example(line: string, pattern: RegExp, { fill, effect, input, ke
 /** Declares the commands and functions that prepare the next examples. */
 export function given(what: string, ...steps: readonly (string | (() => unknown))[]): void {
   test.serial(`given ${what}`, async (t) => {
-    t.timeout(stepMsMax);
     await t.notThrowsAsync(async () => {
       for (const step of steps) await (typeof step === "string" ? run(step) : step());
     });
@@ -94,7 +91,7 @@ export async function start(line: string, pattern: RegExp, input = ""): Promise<
   const started = spawnLine(line);
   started.child.stdin.write(input);
   const isOver = async () => pattern.test(started.output) || started.child.exitCode !== null || undefined;
-  await eventually(`${pattern} from ${line}`, isOver, stepMsMax);
+  await eventually(`${pattern} from ${line}`, isOver);
   if (started.child.exitCode !== null) throw new Error(`${line} has ended:\n${started.output}`);
   return started.output;
 }

@@ -6,7 +6,7 @@ import ava, { type ExecutionContext } from "ava";
 import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
 import { findCluster } from "../../../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../../../cli/juno-here.ts";
-import { eventually } from "../../../e2e/cluster-processes.ts";
+import { eventually } from "../../../eventually.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 import { type ApiServer, missingProgram, startApiServer } from "./api-server.ts";
@@ -15,8 +15,7 @@ import { applicationOf, run } from "./exported-cluster.ts";
 let folder = "";
 let server: ApiServer | undefined;
 
-ava.before(async (t) => {
-  t.timeout(240_000);
+ava.before(async () => {
   folder = mkdtempSync(join(tmpdir(), "juno-kubernetes-"));
   await startApiServer(folder, (started) => {
     server = started;
@@ -81,7 +80,7 @@ async function siteOf(t: ExecutionContext, namespace: string, applicationBytes?:
 test("all pods are created under a quota and restricted Pod Security, and an upgrade can leave the gateway for last", async (t) => {
   const { out, shell, get, exportSteps, exportAndApply } = await siteOf(t, "pods");
   await exportAndApply();
-  await eventually("five pods", async () => (await get("pods")).length === 5 || undefined, 120_000);
+  await eventually("five pods", async () => (await get("pods")).length === 5 || undefined);
 
   await exportSteps("registry.example/juno:2");
   const versions = async (kind: string) =>

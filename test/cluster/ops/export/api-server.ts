@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../../cluster/ops/init/free-ports.ts";
-import { eventually } from "../../../e2e/cluster-processes.ts";
+import { eventually } from "../../../eventually.ts";
 import { isInPath, run } from "./exported-cluster.ts";
 
 export const missingProgram: string | undefined = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"].find(
@@ -66,7 +66,7 @@ export async function startApiServer(folder: string, onStart: (server: ApiServer
     "service-cluster-ip-range": "10.0.0.0/24",
   });
   const isReady = () => run("kubectl", ["get", "--raw", "/readyz"], { env }).catch(() => undefined);
-  await eventually("the API server", isReady, 200_000);
+  await eventually("the API server", isReady);
   start("kube-controller-manager", {
     kubeconfig: at("kubeconfig"),
     controllers: "statefulset,deployment,replicaset,resourcequota,serviceaccount",

@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
 import { type UpOptions, type UpReport, up } from "../../../../cluster/ops/launch/launcher.ts";
-import { waitUntil } from "../../../transport/wait-until.ts";
+import { eventually } from "../../../eventually.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 import { capturedOutput } from "./captured-output.ts";
@@ -59,9 +59,9 @@ const allAnswer = /juno {2}\| 2 of 2 nodes answer, leader node0, term 3, /;
 
 test("all nodes are started with their configuration, reported, and stopped in order; none is left", async (t) => {
   const { stdout, stderr, stop, running, pids } = await launched(t);
-  await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  await eventually("both nodes answer", () => allAnswer.test(stderr.text()));
   // A node's output can arrive after its first status.
-  await waitUntil("both nodes print their process", () => pids().length >= 2);
+  await eventually("both nodes print their process", () => pids().length >= 2);
   const started = pids();
   t.is(started.length, 2);
   t.deepEqual(started.map(alive), [true, true]);
@@ -95,7 +95,7 @@ test("a node that crashes is reported and started again; the other one runs on",
     backOff: { firstMs: 300, maxMs: 300, recoveredMs: 60_000 },
   });
   const crashed = /juno {2}\| node1 crashed \(exit code 3\) after \d+\.\d s; restarts in 0\.3 s\n/g;
-  await waitUntil("three crashes", () => (stderr.text().match(crashed)?.length ?? 0) >= 3);
+  await eventually("three crashes", () => (stderr.text().match(crashed)?.length ?? 0) >= 3);
   stop.abort();
   const { nodes, exitCode } = await running;
   t.is(nodes[0]?.restarts, 0);
@@ -110,7 +110,7 @@ test("a node that crashes is reported and started again; the other one runs on",
 test("a configuration that a node refuses is reported with its file, and ends with 2", async (t) => {
   const { layout, stderr, stop, running } = await launched(t, { task: "misconfigured" });
   const report = `juno  | node1 is down and will not be restarted (exit code 2): correct ${layout.nodes[1]?.config}, then start the cluster again\n`;
-  await waitUntil("the report", () => stderr.text().includes(report));
+  await eventually("the report", () => stderr.text().includes(report));
   stop.abort();
   t.is((await running).exitCode, 2);
 });
@@ -123,8 +123,8 @@ test("a gateway that ends is reported; the nodes run on, and the exit code is th
   });
   const report =
     /juno {4}\| gateway is down and will not be restarted \(exit code 2\): correct .*config\.toml, then start the cluster again\n/;
-  await waitUntil("the report", () => report.test(stderr.text()));
-  await waitUntil("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
+  await eventually("the report", () => report.test(stderr.text()));
+  await eventually("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
   stop.abort();
   t.is((await running).exitCode, 0);
 });
@@ -143,7 +143,7 @@ test("when every node has left by itself, the launcher ends too", async (t) => {
 
 test("a node that does not end in time is killed, and that is not in order", async (t) => {
   const { stderr, stop, running, pids } = await launched(t, { task: "hang", stopMs: 300 });
-  await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  await eventually("both nodes answer", () => allAnswer.test(stderr.text()));
   stop.abort();
   const { exitCode, nodes } = await running;
   t.is(exitCode, 1);
@@ -156,9 +156,9 @@ test("a node that does not end in time is killed, and that is not in order", asy
 
 test("once more kills at once", async (t) => {
   const { stderr, stop, kill, running } = await launched(t, { task: "hang", stopMs: 600_000 });
-  await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  await eventually("both nodes answer", () => allAnswer.test(stderr.text()));
   stop.abort();
-  await waitUntil("both were asked", () => (stderr.text().match(/ stops\n/g)?.length ?? 0) === 2);
+  await eventually("both were asked", () => (stderr.text().match(/ stops\n/g)?.length ?? 0) === 2);
   kill.abort();
   t.deepEqual(
     (await running).nodes.map(({ end }) => end.signal),
@@ -168,14 +168,14 @@ test("once more kills at once", async (t) => {
 
 test("a node that fails while it stops makes the exit code 1", async (t) => {
   const { stderr, stop, running } = await launched(t, { task: "fail" });
-  await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  await eventually("both nodes answer", () => allAnswer.test(stderr.text()));
   stop.abort();
   t.is((await running).exitCode, 1);
 });
 
 test("a reader that has gone away stops the cluster", async (t) => {
   const { stdout, stderr, running, pids } = await launched(t);
-  await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  await eventually("both nodes answer", () => allAnswer.test(stderr.text()));
   stdout.fail(Object.assign(new Error("write EPIPE"), { code: "EPIPE" }));
   t.is((await running).exitCode, 0);
   t.deepEqual(pids().map(alive), [false, false]);
@@ -184,7 +184,7 @@ test("a reader that has gone away stops the cluster", async (t) => {
 test("a reader that reads no more does not keep the cluster from stopping", async (t) => {
   const { stdout, stderr, stop, running, pids } = await launched(t);
   stdout.block();
-  await waitUntil("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
+  await eventually("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
   stop.abort();
   const { exitCode, nodes } = await running;
   t.is(exitCode, 0, JSON.stringify(nodes));
@@ -209,7 +209,7 @@ test("where one configuration is wrong nothing is started", async (t) => {
 test("on a terminal: a table of both nodes that stays at the end", async (t) => {
   const { stdout, stderr, stop, running } = await launched(t, { terminal: { columns: 100, rows: 30 } });
   const shown = () => stripVTControlCharacters(stdout.text());
-  await waitUntil("both nodes are shown", () => /node0 {2}leader .*\nnode1 {2}follower /.test(shown()));
+  await eventually("both nodes are shown", () => /node0 {2}leader .*\nnode1 {2}follower /.test(shown()));
   t.true(shown().includes("Ctrl-C stops all nodes.\n"));
   stop.abort();
   t.is((await running).exitCode, 0);

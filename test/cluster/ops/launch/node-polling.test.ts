@@ -5,7 +5,7 @@ import { supervise } from "../../../../cluster/ops/launch/supervisor.ts";
 import { controlPath } from "../../../../cluster/status/control-path.ts";
 import type { Wanted } from "../../../../cluster/status/node-status.ts";
 import { type Closable, serveControl } from "../../../../cluster/status/serve-control.ts";
-import { waitUntil } from "../../../transport/wait-until.ts";
+import { eventually } from "../../../eventually.ts";
 import { sampleStatus } from "../../sample-status.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
@@ -41,14 +41,14 @@ test("each round keeps the last two answers; a node that stops to answer has non
   const control = await serve(t, one, async () => sampleStatus({ term: ++term }));
   const seen: (readonly [number | undefined, number | undefined])[] = [];
   const polling = poll([one], 30, () => seen.push([one.before?.term, one.status?.term]));
-  await waitUntil("two answers in a row", () => one.before !== undefined && one.status !== undefined);
+  await eventually("two answers in a row", () => one.before !== undefined && one.status !== undefined);
   // A busy machine may miss a round: then there is no answer of that round.
   for (const [round, [before, now]] of seen.entries()) {
     t.is(before, seen[round - 1]?.[1]);
     t.true(now === undefined || now > (before ?? 0));
   }
   await control.close();
-  await waitUntil("it is missed", () => one.status === undefined && one.before === undefined);
+  await eventually("it is missed", () => one.status === undefined && one.before === undefined);
   await polling.end();
   const rounds = seen.length;
   await sleep(100);
@@ -61,7 +61,7 @@ test("one that hangs costs the others no more than one round's time", async (t) 
   await serve(t, quick, async () => sampleStatus());
   let rounds = 0;
   const polling = poll([slow, quick], 200, () => rounds++);
-  await waitUntil("two rounds and an answer", () => rounds >= 2 && quick.status !== undefined);
+  await eventually("two rounds and an answer", () => rounds >= 2 && quick.status !== undefined);
   t.is(slow.status, undefined);
   t.deepEqual(slow.busy, { last: undefined });
   await polling.end();
@@ -72,12 +72,12 @@ test("a node that stops to answer is busy, with its last status, until it answer
   let answer: () => Promise<object> = async () => sampleStatus({ term: 7 });
   await serve(t, one, () => answer());
   const polling = poll([one], 100, () => undefined);
-  await waitUntil("an answer", () => one.status !== undefined);
+  await eventually("an answer", () => one.status !== undefined);
   answer = () => new Promise(() => undefined);
-  await waitUntil("some rounds without one", () => one.status === undefined && one.before === undefined);
+  await eventually("some rounds without one", () => one.status === undefined && one.before === undefined);
   t.is(one.busy?.last?.term, 7);
   answer = async () => sampleStatus({ term: 8 });
-  await waitUntil("the next answer", () => one.status !== undefined);
+  await eventually("the next answer", () => one.status !== undefined);
   t.deepEqual([one.status?.term, one.busy], [8, undefined]);
   await polling.end();
 });
@@ -86,7 +86,7 @@ test("a poll does not ask for the hash of the state, which may take long", async
   const one = node(t);
   await serve(t, one, async (wanted) => (wanted === "brief" ? sampleStatus() : new Promise(() => undefined)));
   const polling = poll([one], 200, () => undefined);
-  await waitUntil("an answer", () => one.status !== undefined);
+  await eventually("an answer", () => one.status !== undefined);
   await polling.end();
   t.pass();
 });
@@ -102,7 +102,7 @@ test("a node that is down is not asked, though something answers there", async (
   await one.supervisor.down;
   let rounds = 0;
   const polling = poll([one], 20, () => rounds++);
-  await waitUntil("three rounds", () => rounds >= 3);
+  await eventually("three rounds", () => rounds >= 3);
   await polling.end();
   t.deepEqual([asked, one.status], [0, undefined]);
 });
@@ -113,9 +113,9 @@ test("a round is reported at once, and the end of a process begins the next one"
   const terms: (number | undefined)[] = [];
   const polling = poll([one], 3_600_000, () => terms.push(one.status?.term));
   t.teardown(polling.end);
-  await waitUntil("the first round", () => terms.length === 1);
+  await eventually("the first round", () => terms.length === 1);
   one.supervisor.kill();
-  await waitUntil("the second round", () => terms.length === 2);
+  await eventually("the second round", () => terms.length === 2);
   t.deepEqual(terms, [3, undefined]);
 });
 

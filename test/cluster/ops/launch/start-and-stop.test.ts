@@ -11,7 +11,7 @@ import { launchedMark } from "../../../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../../../config/node-config.ts";
 import { lockFolder } from "../../../../ledger/store/lock.ts";
 import { takenPortHint } from "../../../../transport/outgoing-ports.ts";
-import { waitUntil } from "../../../transport/wait-until.ts";
+import { eventually } from "../../../eventually.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
@@ -75,11 +75,11 @@ const stays = "console.log('ready'); setInterval(() => undefined, 1000);";
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   test(`${signal} asks to stop, the second time to end at once, and never ends the process itself`, async (t) => {
     const { child, said } = run(t, false, stays);
-    await waitUntil("the start", () => said().includes("ready"));
+    await eventually("the start", () => said().includes("ready"));
     child.kill(signal);
-    await waitUntil("the stop", () => said().length === 2);
+    await eventually("the stop", () => said().length === 2);
     child.kill("SIGTERM");
-    await waitUntil("the kill", () => said().length === 3);
+    await eventually("the kill", () => said().length === 3);
     t.deepEqual(said(), ["ready", `stop ${signal}`, "kill SIGTERM"]);
     t.is(child.exitCode, null);
     t.is(child.signalCode, null);
@@ -89,10 +89,10 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 test("what was launched stops when its launcher's end of the pipe closes; others do not care", async (t) => {
   const launched = run(t, true, stays);
   const other = run(t, false, stays);
-  await waitUntil("both starts", () => launched.said().includes("ready") && other.said().includes("ready"));
+  await eventually("both starts", () => launched.said().includes("ready") && other.said().includes("ready"));
   launched.child.stdin?.end();
   other.child.stdin?.end();
-  await waitUntil("the stop", () => launched.said().length === 2);
+  await eventually("the stop", () => launched.said().length === 2);
   t.deepEqual(launched.said(), ["ready", "stop the launcher is gone"]);
   t.deepEqual(other.said(), ["ready"]);
 });
@@ -104,7 +104,7 @@ test("a launched process that is done ends, though its launcher lives", async (t
 
 test("after dispose a signal does what it always did", async (t) => {
   const { child, exited, said } = run(t, true, `signals.dispose(); ${stays}`);
-  await waitUntil("the start", () => said().includes("ready"));
+  await eventually("the start", () => said().includes("ready"));
   child.stdin?.end();
   child.kill("SIGTERM");
   t.deepEqual(await exited, { code: null, signal: "SIGTERM" });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { type Command, type End, type Supervisor, supervise } from "../../../../cluster/ops/launch/supervisor.ts";
-import { waitUntil } from "../../../transport/wait-until.ts";
+import { eventually } from "../../../eventually.ts";
 
 type Watch = {
   readonly supervisor: Supervisor;
@@ -63,7 +63,7 @@ const waits = "console.log('ready'); setInterval(() => undefined, 1000);";
 
 test("a process that crashes is started again, after a wait that grows to the most", async (t) => {
   const watch = run(t, "console.log(process.pid); process.exit(3)");
-  await waitUntil("five crashes", () => watch.crashes.length === 5);
+  await eventually("five crashes", () => watch.crashes.length === 5);
   t.deepEqual(
     watch.crashes.map(({ waitMs }) => waitMs),
     [20, 40, 80, 80, 80],
@@ -81,16 +81,16 @@ test("a process that crashes is started again, after a wait that grows to the mo
 
 test("it really waits before it starts again", async (t) => {
   const watch = run(t, "process.exit(1)", { backOff: { ...quick, firstMs: 2_000, maxMs: 2_000 } });
-  await waitUntil("a crash", () => watch.crashes.length === 1);
+  await eventually("a crash", () => watch.crashes.length === 1);
   await sleep(200);
   t.deepEqual(watch.supervisor.state(), { kind: "waiting" });
   t.is(watch.supervisor.restarts(), 0);
-  await waitUntil("the next", () => watch.supervisor.restarts() === 1);
+  await eventually("the next", () => watch.supervisor.restarts() === 1);
 });
 
 test("after a long enough life the wait is the first again", async (t) => {
   const watch = run(t, "setTimeout(() => process.exit(1), 300)", { backOff: { ...quick, recoveredMs: 250 } });
-  await waitUntil("three crashes", () => watch.crashes.length === 3);
+  await eventually("three crashes", () => watch.crashes.length === 3);
   t.deepEqual(
     watch.crashes.map(({ waitMs }) => waitMs),
     [20, 20, 20],
@@ -101,9 +101,9 @@ test("after a long enough life the wait is the first again", async (t) => {
 test("an uncaught error and a signal are crashes too, and reported in words", async (t) => {
   const thrown = run(t, "throw new Error('no more')", { backOff: { ...quick, firstMs: 60_000 } });
   const killed = run(t, waits, { backOff: { ...quick, firstMs: 60_000 } });
-  await waitUntil("the start", () => killed.lines.length === 1);
+  await eventually("the start", () => killed.lines.length === 1);
   process.kill(pidOf(killed), "SIGKILL");
-  await waitUntil("both crashes", () => thrown.crashes.length + killed.crashes.length === 2);
+  await eventually("both crashes", () => thrown.crashes.length + killed.crashes.length === 2);
   t.deepEqual(thrown.crashes[0]?.end, { code: 1, signal: null, how: "exit code 1" });
   t.true(thrown.lines.includes("Error: no more"));
   t.deepEqual(killed.crashes[0]?.end, { code: null, signal: "SIGKILL", how: "SIGKILL" });
@@ -125,7 +125,7 @@ for (const code of [0, 2]) {
 
 test("stop ends the process in order, and none is left", async (t) => {
   const watch = run(t, `process.on('SIGTERM', () => { console.log('bye'); process.exit(0); }); ${waits}`);
-  await waitUntil("the start", () => watch.lines.includes("ready"));
+  await eventually("the start", () => watch.lines.includes("ready"));
   const pid = pidOf(watch);
   t.true(alive(pid));
   watch.supervisor.stop();
@@ -138,7 +138,7 @@ test("stop ends the process in order, and none is left", async (t) => {
 
 test("a process that fails while it stops is not started again", async (t) => {
   const watch = run(t, `process.on('SIGTERM', () => process.exit(1)); ${waits}`);
-  await waitUntil("the start", () => watch.lines.length === 1);
+  await eventually("the start", () => watch.lines.length === 1);
   watch.supervisor.stop();
   t.is((await watch.supervisor.down).code, 1);
   await sleep(100);
@@ -147,17 +147,17 @@ test("a process that fails while it stops is not started again", async (t) => {
 
 test("one that ignores SIGTERM gets SIGKILL when its time is over, not before", async (t) => {
   const watch = run(t, `process.on('SIGTERM', () => console.log('no')); ${waits}`, { stopMs: 2_000 });
-  await waitUntil("the start", () => watch.lines.length === 1);
+  await eventually("the start", () => watch.lines.length === 1);
   const began = performance.now();
   watch.supervisor.stop();
-  await waitUntil("its refusal", () => watch.lines.includes("no"));
+  await eventually("its refusal", () => watch.lines.includes("no"));
   t.is((await watch.supervisor.down).signal, "SIGKILL");
   t.true(performance.now() - began >= 1_995);
 });
 
 test("kill does not wait", async (t) => {
   const watch = run(t, `process.on('SIGTERM', () => undefined); ${waits}`, { stopMs: 60_000 });
-  await waitUntil("the start", () => watch.lines.length === 1);
+  await eventually("the start", () => watch.lines.length === 1);
   watch.supervisor.stop();
   watch.supervisor.kill();
   t.is((await watch.supervisor.down).signal, "SIGKILL");
@@ -186,7 +186,7 @@ test("a process knows that it was launched, and that its launcher is there", asy
       env: { ...process.env, MARK: "m" },
     },
   );
-  await waitUntil("the line", () => watch.lines.length === 1);
+  await eventually("the line", () => watch.lines.length === 1);
   t.deepEqual(watch.lines, ["1 m 2"], "and its memory has two arenas");
   await sleep(100);
   t.is(watch.supervisor.state().kind, "running", "its input stays open");
@@ -198,20 +198,20 @@ const floods =
 
 test("what is held prints nothing until it may go on", async (t) => {
   const watch = run(t, floods);
-  await waitUntil("the first line", () => watch.lines.length > 0);
+  await eventually("the first line", () => watch.lines.length > 0);
   watch.supervisor.hold(true);
   const held = watch.lines.length;
   await sleep(200);
   t.is(watch.lines.length, held);
   watch.supervisor.hold(false);
-  await waitUntil("more lines", () => watch.lines.length > held);
+  await eventually("more lines", () => watch.lines.length > held);
 });
 
 for (const how of ["stop", "kill"] as const) {
   test(`where nobody reads what it prints, ${how} ends it all the same`, async (t) => {
     // As the launcher does while its own output is full: whatever comes holds the node again.
     const watch = run(t, floods, {}, (supervisor) => supervisor.hold(true));
-    await waitUntil("the first line", () => watch.lines.length > 0);
+    await eventually("the first line", () => watch.lines.length > 0);
     const pid = pidOf(watch);
     watch.supervisor[how]();
     const end = await Promise.race([watch.supervisor.down, sleep(60_000, undefined, { ref: false })]);
