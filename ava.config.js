@@ -11,6 +11,7 @@ const isCheck = process.env.JUNO_TESTS !== undefined;
 const hooks = [
   "test/loading/quick-imports.cjs",
   ...(isCheck ? ["test/loading/use-bundles.cjs"] : []),
+  ...(["quick", "searches"].includes(process.env.JUNO_TESTS) ? ["test/loading/no-nodes.cjs"] : []),
   ...(process.env.TEST_OTHER_MACHINE ? ["test/loading/other-machine.cjs"] : []),
 ];
 
@@ -31,7 +32,7 @@ export default {
   environmentVariables,
   workerThreads: false,
   // Files with clusters wait for about half of their time. Still more files would only keep more idle nodes running.
-  concurrency: 2 * availableParallelism(),
+  concurrency: process.env.JUNO_TESTS === "speed" ? 1 : 2 * availableParallelism(),
   sortTestFiles: byStart,
   timeout: "4m",
 };

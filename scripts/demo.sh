@@ -27,6 +27,7 @@ case "$layout" in
 esac
 
 nodes="${JUNO_DEMO_NODES:-4}"
+scale="${JUNO_CONSENSUS_TIMEOUT_SCALE:-1}"
 read -r -a sizes <<<"${JUNO_DEMO_SIZES:-1000 5000}"
 home=$(mktemp -d "${TMPDIR:-/tmp}/juno-demo-XXXXXX")
 dir="$home/cluster"
@@ -85,7 +86,7 @@ node cli/juno.ts up -n "$nodes" --dir "$dir" --base-port 0 --layout "$layout" --
 cluster=$!
 for ((i = 0; ; i++)); do
   if grep -q 'Layout ' "$home/up.log" && juno status --dir "$dir" -o json 2>/dev/null | grep -q '"role": *"leader"'; then break; fi
-  if ! kill -0 "$cluster" 2>/dev/null || [ "$i" -ge 120 ]; then
+  if ! kill -0 "$cluster" 2>/dev/null || [ "$i" -ge $((120 * scale)) ]; then
     echo "The cluster did not elect a leader; its log:" >&2
     cat "$home/up.log" >&2
     exit 1
@@ -116,7 +117,7 @@ for ((i = 0; ; i++)); do
   table=$(juno status --dir "$dir")
   if awk '/^node/ { print $5, $7, $8 }' <<<"$table" | all_equal &&
     juno status --dir "$dir" -o json | grep -oE '"stateHash": *"[^"]+"' | all_equal; then break; fi
-  if [ "$i" -ge 60 ]; then
+  if [ "$i" -ge $((60 * scale)) ]; then
     printf 'The nodes have not reached the same log and state:\n%s\n' "$table" >&2
     exit 1
   fi

@@ -4,13 +4,20 @@
  */
 import { spawnSync } from "node:child_process";
 import { withImportedFiles } from "../test/together/imported-files.ts";
-import { selectFiles } from "../test/together/selection.ts";
+import { gateTiers, selectFiles } from "../test/together/selection.ts";
 
-/** No verdict depends on the clocks of these files. */
-const mayUseClocks: readonly string[] = ["test/eventually.ts", "test/together/progress.ts"];
+/** No verdict of the gate depends on the clocks of these files. */
+const mayUseClocks: readonly string[] = [
+  "test/eventually.ts",
+  // It reports the time that each file took.
+  "test/together/progress.ts",
+  // They delay bytes or give up on a command only if a test asks for that. The load's times only order its history.
+  "test/chaos/link-proxy.ts",
+  "test/chaos/load.ts",
+];
 
 const named = process.argv.slice(2);
-const tests = named.length > 0 ? named : selectFiles({ tier: "quick" });
+const tests = named.length > 0 ? named : gateTiers.flatMap((tier) => selectFiles({ tier }));
 const files = withImportedFiles(tests).filter((file) => !mayUseClocks.includes(file));
 const args = ["lint", "--config-path=biome.gate.json", "--max-diagnostics=none", "--reporter=concise"];
 const { status } = spawnSync(process.execPath, ["node_modules/.bin/biome", ...args, ...files], { stdio: "inherit" });

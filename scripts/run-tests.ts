@@ -8,10 +8,19 @@ import { cases } from "../test/search-size.ts";
 import { condenseOutput } from "../test/together/condense-output.ts";
 import { cpuMs } from "../test/together/progress.ts";
 import { reportTimes } from "../test/together/report-times.ts";
-import { parseRunArguments, type RunArguments, repeatCommand, usage } from "../test/together/run-arguments.ts";
+import {
+  parseRunArguments,
+  type RunArguments,
+  repeatCommand,
+  stressCopies,
+  usage,
+} from "../test/together/run-arguments.ts";
 import { type Deadlines, type WatchedRun, watchRun } from "../test/together/watch-run.ts";
 
 const progressMs = 15_000;
+
+/** The limit for one file. Only a file that hangs reaches it: it is over twenty times what a file of the gate takes. */
+const fileMinutes = { quick: 6, searches: 20, journeys: 30, system: 45, speed: 20, files: 45 } as const;
 
 /** All that `--bare` leaves in PATH: npm, and what the smallest installation of Debian has. */
 const basicPrograms =
@@ -28,6 +37,8 @@ function barePath(folder: string): string {
 
 async function runTier(run: RunArguments): Promise<boolean> {
   const { selection, files, flags } = run;
+  if (selection.areas !== undefined) console.log(`Areas of the system tier: ${selection.areas.join(", ") || "none"}`);
+  if (selection.areas?.length === 0) return true;
   // A process inherits the time of its shell's earlier children, such as the installation.
   const cpuBeforeMs = cpuMs();
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
@@ -42,25 +53,31 @@ async function runTier(run: RunArguments): Promise<boolean> {
   const options = { env, stdio: "inherit" } as const;
   if (spawnSync(process.execPath, ["scripts/warm-cache.ts"], options).status !== 0) return false;
 
-  // Several times what the longest file takes on two busy cores. Longer searches get more time.
-  const isQuick = JUNO_TESTS === "quick" || JUNO_TESTS === "engine";
-  const slowMinutes = JUNO_TESTS === "repeats" ? 45 : 15;
-  const fileMs = Math.min(cases(isQuick ? 6 : slowMinutes), 24 * 60) * 60_000;
-  const deadlines = { fileMs, runMs: 6 * fileMs, graceMs: 15_000 };
+  const copies = flags.stress ? stressCopies : 1;
+  // Longer searches get more time.
+  const fileMs = Math.min(cases(fileMinutes[JUNO_TESTS]), 24 * 60) * 60_000;
+  const deadlines = { fileMs, runMs: 6 * fileMs, graceMs: 60_000 };
   const args = [`--timeout=${deadlines.runMs}`, ...files];
-  const { ok, flaws, failedFiles, times } = await (flags.list ? watchRun : watchCondensed)(args, options, deadlines);
+  const watch = flags.list ? watchRun : watchCondensed;
+  // Each copy listens for the signals that interrupt it.
+  process.setMaxListeners(process.getMaxListeners() + copies);
+  const runs = await Promise.all(Array.from({ length: copies }, () => watch(args, options, deadlines)));
+  const times = runs.flatMap((copy) => copy.times);
+  const failedFiles = [...new Set(runs.flatMap((copy) => copy.failedFiles))];
+  const passedCount = runs.filter((copy) => copy.ok).length;
 
-  console.log(`\n${reportTimes(times, flags.times ? "all" : isQuick ? "quick" : "longest").join("\n")}`);
+  console.log(`\n${reportTimes(times, flags.times ? "all" : JUNO_TESTS === "quick" ? "quick" : "longest").join("\n")}`);
   // Only Linux reports the time of child processes. Elsewhere, the files' own times are all that is known.
   const totalMs = Math.max(
     cpuMs() - cpuBeforeMs,
     times.reduce((sum, time) => sum + time.cpuMs, 0),
   );
   console.log(`The run took ${Math.round(process.uptime())} s, and ${Math.round(totalMs / 1000)} s of processor time.`);
-  for (const flaw of flaws) console.log(`FAILED: ${flaw}`);
-  if (JUNO_TESTS === "quick") console.log("These were the quick tests. To run the others: ./scripts/test.sh --slow");
+  for (const flaw of runs.flatMap((copy) => copy.flaws)) console.log(`FAILED: ${flaw}`);
+  if (flags.stress) console.log(`${passedCount} of ${copies} copies passed.`);
+  if (JUNO_TESTS === "quick") console.log("These were the quick tests. For the other tiers: ./scripts/test.sh --help");
   if (failedFiles.length > 0) console.log(`To repeat what failed: ${repeatCommand(run, process.env, failedFiles)}`);
-  return ok;
+  return passedCount === copies;
 }
 
 /** Prints progress in place of the tests that pass. */

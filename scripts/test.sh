@@ -1,4 +1,4 @@
 #!/usr/bin/env bash
-# Installs what is missing, then runs the quick tests. --slow runs the slow ones, and --help lists all flags.
+# Installs what is missing, then runs the quick tests. --help lists the other tiers.
 source "$(dirname "${BASH_SOURCE[0]}")/install.sh"
 exec node scripts/run-tests.ts "$@"

@@ -1,4 +1,4 @@
-/** Seeded searches are short in both tiers. `JUNO_SEARCH=10` makes them ten times as long, and `JUNO_SEED` draws other cases. */
+/** Seeded searches are short in the gate. `JUNO_SEARCH=10` makes them ten times as long, and `JUNO_SEED` draws other cases. */
 
 const factor = Number(process.env.JUNO_SEARCH ?? 1);
 if (!Number.isInteger(factor) || factor < 1) throw new Error("JUNO_SEARCH must be a whole number from 1");
@@ -8,8 +8,8 @@ export const searchSeed: number = Number(process.env.JUNO_SEED ?? 1);
 /** For the searches that run in both tiers (together/slow-files.ts). A file that runs by its name is in neither. */
 export const isQuickTier: boolean = process.env.JUNO_TESTS === "quick";
 
-/** True in the nightly runs, which have the cases that are too expensive for each change (`withLongForm` in together/slow-files.ts). */
-export const isLongForm: boolean = process.env.JUNO_TESTS === "repeats" || factor > 1;
+/** The long form of a search has the cases that are too expensive for the gate. `JUNO_SEARCH=1` asks for just that. */
+export const isLongForm: boolean = process.env.JUNO_SEARCH !== undefined;
 
 /** The number of cases of a search that has `quick` of them by default. */
 export function cases(quick: number): number {

@@ -1,4 +1,4 @@
-# The stages on Linux are those of .ci/run.
+# Each change has to pass the gate. Everything else runs at night. The stages are those of .ci/run.
 name: CI
 
 on:
@@ -22,9 +22,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["quick", "slow --part 1/4", "slow --part 2/4", "slow --part 3/4", "slow --part 4/4"]' || '["release"]') }}
+        stage: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["gate"]' || '["system", "release"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
         with:
@@ -38,6 +38,7 @@ jobs:
       - run: .ci/run ${{ matrix.stage }}
 
   other-systems:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     name: ${{ matrix.os }}
     strategy:
       fail-fast: false

@@ -3,9 +3,9 @@
  * each client to each node. The cluster ends when this process ends, for any reason.
  */
 import { rmSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { makeCluster, type NodeProcess, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import type { Random } from "../sim/random.ts";
 import { type ClusterLinks, type Entrances, linkOf, openClusterLinks } from "./cluster-links.ts";
 import type { LinkProxy } from "./link-proxy.ts";
@@ -21,11 +21,8 @@ export type ChaosCluster = {
   readonly start: (node: number) => void;
   /** SIGKILL; also a paused node. */
   readonly kill: (node: number) => Promise<void>;
-  /**
-   * SIGTERM; returns how long the end took in milliseconds, and its exit code. Throws where it has not ended after
-   * `endMsMax`; the node then still runs, so that it can be looked at.
-   */
-  readonly terminate: (node: number) => Promise<{ readonly code: number | null; readonly tookMs: number }>;
+  /** SIGTERM; returns the exit code. */
+  readonly terminate: (node: number) => Promise<number | null>;
   /** SIGSTOP, SIGCONT. */
   readonly pause: (node: number) => void;
   readonly resume: (node: number) => void;
@@ -62,9 +59,6 @@ type State = {
   /** Output of each node's ended processes. */
   readonly outputs: string[];
 };
-
-/** A node should end within two seconds. The limit is higher for busy machines, but still finds a node that hangs. */
-const endMsMax = 20_000;
 
 export async function makeChaosCluster(
   size: number,
@@ -162,12 +156,10 @@ function start({ env, cluster, reaper, ending, deaths, outputs }: State, node: n
 async function terminate(state: State, node: number): ReturnType<ChaosCluster["terminate"]> {
   resume(state, node);
   const one = running(state, node);
-  const began = performance.now();
   state.ending.add(one);
   one.child.kill("SIGTERM");
-  const code = await Promise.race([one.exited, sleep(endMsMax, "late" as const, { ref: false })]);
-  if (code === "late") throw new Error(`node ${node} has not ended ${endMsMax} ms after SIGTERM`);
-  return { code, tookMs: performance.now() - began };
+  await eventually(`node ${node} to end after SIGTERM`, () => state.cluster.processes[node] !== one);
+  return one.exited;
 }
 
 function resume(state: State, node: number): void {

@@ -99,11 +99,10 @@ async function killCycles(wanted: number): Promise<void> {
   for (let slice = 0; done < wanted && performance.now() < until; slice++) {
     const options = { cycles: Math.min(cyclesOfSlice, wanted - done), seed: seed + slice, allEvery: 8, note };
     const report = await runKillCycles(options);
-    const { flaws, recoveredMs } = report;
+    const { flaws } = report;
     say(
       `seed ${options.seed}: ${flaws.length === 0 ? "ok" : "FAILED"}; ${report.cycles} cycles, ${report.kills} kills, ` +
-        `${report.allAtOnce} times all at once; equal ledgers ${recoveredMs.median.toFixed(0)} ms after the start ` +
-        `(median), ${recoveredMs.max.toFixed(0)} (longest); ${factsOf(report)}`,
+        `${report.allAtOnce} times all at once; ${factsOf(report)}`,
     );
     if (flaws.length > 0) fail(report, `--cycles ${options.cycles} --seed ${options.seed} --verbose`);
     done += report.cycles;
@@ -164,11 +163,10 @@ async function readers(floodMs: number): Promise<void> {
 type Facts = { readonly acknowledged: number; readonly unknown: number; readonly sentAgain: number };
 
 function factsOf(report: Judgement & Facts): string {
-  const { acknowledged, unknown, sentAgain, entries, repeats, searchSteps, slowestEndMs } = report;
+  const { acknowledged, unknown, sentAgain, entries, repeats, searchSteps } = report;
   return (
     `${acknowledged} acknowledged, ${unknown} unknown, ${sentAgain} sent again, ${entries} entries, ${repeats} of them ` +
-    `repeats, ${searchSteps} steps of search; ` +
-    `ended in ${slowestEndMs.toFixed(0)} ms`
+    `repeats, ${searchSteps} steps of search`
   );
 }
 

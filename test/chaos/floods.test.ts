@@ -1,29 +1,11 @@
-/** Floods by strangers against a running cluster, for some seconds each; `npm run chaos -- --floods` measures longer. */
+/** Floods by strangers against a running cluster, until enough attacks and answers are counted. speed/floods.test.ts has their bounds. */
 import test from "ava";
-import type { ChaosCluster } from "./chaos-cluster.ts";
-import { type Flood, startConnectionStorm, startSignatureFlood } from "./floods.ts";
-import { type FloodReport, flawsOfFlood, measureFlood, slopeOf } from "./measure-flood.ts";
+import { startBothFloods } from "./floods.ts";
+import { flawsOfFlood, measureFlood, slopeOf } from "./measure-flood.ts";
 
-function summaryOf({ attacksPerSecond, calmPerSecond, floodPerSecond, rssMb }: FloodReport): string {
-  const [attacks, calm, flood] = [attacksPerSecond, calmPerSecond, floodPerSecond].map((one) => one.toFixed(0));
-  return `${attacks} attacks/s; honest ${calm}/s before, ${flood}/s under it; ${rssMb.before.toFixed(0)} to ${rssMb.max.toFixed(0)} MB`;
-}
-
-/** Both at once, to start one cluster only. */
-function startBoth(chaos: ChaosCluster, node: number): Flood {
-  const floods = [startSignatureFlood(chaos, node), startConnectionStorm(chaos, node)];
-  return {
-    count: () => floods.reduce((sum, flood) => sum + flood.count(), 0),
-    end: async () => {
-      await Promise.all(floods.map((flood) => flood.end()));
-    },
-  };
-}
-
-test("forged signatures and a storm of connections: honest clients are served, and memory stays flat", async (t) => {
-  const report = await measureFlood({ start: startBoth, calmMs: 1_000, floodMs: 3_000, seed: 1 });
-  t.deepEqual([...report.flaws, ...flawsOfFlood(report)], []);
-  t.log(summaryOf(report));
+test("forged signatures and a storm of connections: honest clients are served, and all ledgers are equal", async (t) => {
+  const { flaws } = await measureFlood({ start: startBothFloods, calmMs: 0, floodMs: 3_000, seed: 1 });
+  t.deepEqual(flaws, []);
 });
 
 test("a flood beyond its limits fails", (t) => {

@@ -61,6 +61,17 @@ export function startConnectionStorm(chaos: ChaosCluster, node: number): Flood {
   });
 }
 
+/** Both at once, so that a test starts only one cluster. */
+export function startBothFloods(chaos: ChaosCluster, node: number): Flood {
+  const floods = [startSignatureFlood(chaos, node), startConnectionStorm(chaos, node)];
+  return {
+    count: () => floods.reduce((sum, flood) => sum + flood.count(), 0),
+    end: async () => {
+      await Promise.all(floods.map((flood) => flood.end()));
+    },
+  };
+}
+
 type Attack = {
   readonly url: string;
   readonly bytes: Buffer;

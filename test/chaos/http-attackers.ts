@@ -1,6 +1,6 @@
 /**
  * Many connections that ask HTTP servers as fast as they can. A process of its own, at the lowest priority, since the cluster's nodes are
- * on the same machine: `node http-attackers.ts CONNECTIONS GATEWAY NODE...`. It prints a line at the first 200, or after a minute without one. It ends
+ * on the same machine: `node http-attackers.ts CONNECTIONS GATEWAY NODE...`. It prints a line at the first 200. It ends
  * with its input, and then prints how often it was answered what.
  */
 import { Agent, request } from "node:http";
@@ -58,7 +58,6 @@ for (let attacker = 0; attacker < Number(connections); attacker++) {
     }
   })();
 }
-setTimeout(begun.resolve, 60_000);
 await begun.promise;
 // On a busy machine, a process that begins at this priority times out before it has sent its requests.
 setPriority(19);

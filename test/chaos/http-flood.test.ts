@@ -1,9 +1,10 @@
-/** A flood of HTTP requests for a few seconds; `npm run chaos -- --readers 30` has 2,000 connections, and watches the term too. */
+/** A flood of HTTP requests, until all have been served. speed/floods.test.ts has its bounds on memory. */
 import test from "ava";
-import { flawsOfHttpFlood, floodHttp } from "./http-flood.ts";
+import { floodHttp, votesWaitingMax } from "./http-flood.ts";
 
-test("readers and writers over HTTP, and learners, delay no votes and fill no memory", async (t) => {
-  const report = await floodHttp(200, 3_000);
-  t.log(JSON.stringify(report));
-  t.deepEqual(flawsOfHttpFlood(report), []);
+test("readers and writers over HTTP, and learners, are served and delay no votes", async (t) => {
+  const { answers, learned, votesMax } = await floodHttp(200, 3_000);
+  t.true(answers["200"] > 0, JSON.stringify(answers));
+  t.true(learned > 0);
+  t.true(votesMax <= votesWaitingMax, `${votesMax} votes waited at a node`);
 });

@@ -37,7 +37,7 @@ export type HttpFloodReport = {
   readonly memory: Readonly<Record<string, { readonly maxMb: number; readonly growthMb: number }>>;
 };
 
-const votesWaitingMax = 64;
+export const votesWaitingMax = 64;
 const rssMbMax = 700;
 /** Once the heaps have their working size, which takes some ten seconds. */
 const growthMbMax = 60;
@@ -84,8 +84,10 @@ export async function floodHttp(connections: number, floodMs: number): Promise<H
     const attackers = start(script, String(connections), listen, ...config.value.node.map(({ http }) => http));
     await once(attackers.stdout ?? attackers, "data");
     await sleep(floodMs);
+    await eventually("entries at the learners", () => learners.some((learner) => learner.learned() > 0));
     const seen = await watch();
-    const learned = (await Promise.all(learners.map((end) => end()))).reduce((sum, entries) => sum + entries, 0);
+    await Promise.all(learners.map((learner) => learner.close()));
+    const learned = learners.reduce((sum, learner) => sum + learner.learned(), 0);
     const output = once(attackers.stdout ?? attackers, "data");
     attackers.stdin?.end();
     return { floodMs, answers: JSON.parse(String((await output)[0])), learned, ...seen };
@@ -95,8 +97,10 @@ export async function floodHttp(connections: number, floodMs: number): Promise<H
   }
 }
 
-/** Reads the log again and again. Returns a function that ends it, and resolves with the number of entries read. */
-async function startLearner(cluster: TestCluster, client: number): Promise<() => Promise<number>> {
+type Learner = { readonly learned: () => number; readonly close: () => Promise<void> };
+
+/** Reads the log again and again, and counts the entries. */
+async function startLearner(cluster: TestCluster, client: number): Promise<Learner> {
   const config = readClientConfig(cluster.layout.clients[client]?.config ?? "", {}, {});
   const identity = config.ok ? readClientIdentity(config.value) : config;
   if (!config.ok || !identity.ok) throw new Error("the client's files are wrong");
@@ -126,10 +130,7 @@ async function startLearner(cluster: TestCluster, client: number): Promise<() =>
     return follower;
   };
   let current = follow();
-  return async () => {
-    await current.close();
-    return learned;
-  };
+  return { learned: () => learned, close: () => current.close() };
 }
 
 type Seen = Pick<HttpFloodReport, "terms" | "votesMax" | "memory">;

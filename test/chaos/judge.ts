@@ -16,7 +16,8 @@ import { type Effect, flawOfOrder, replay, withoutWitness } from "./linearizabil
 import type { Load, Recorded } from "./load.ts";
 import { type Entry, effective, readLedger } from "./read-ledger.ts";
 
-const searchMsMax = 60_000;
+/** About a minute of searching. A sound history needs a few steps for each command. */
+const searchStepsMax = 20_000_000;
 
 export type Judgement = {
   readonly flaws: readonly string[];
@@ -24,29 +25,26 @@ export type Judgement = {
   /** Of those, that took no effect: their request had taken effect before. */
   readonly repeats: number;
   readonly searchSteps: number;
-  readonly slowestEndMs: number;
 };
 
 /** Ends all nodes in order and looks at what they leave. All have to run, to be healed, and to agree. */
 export async function judge(chaos: ChaosCluster, history: readonly Recorded[]): Promise<Judgement> {
   const flaws: string[] = [];
   const { layout } = chaos.cluster;
-  let slowestEndMs = 0;
   const ends = await Promise.allSettled(layout.nodes.map(({ id }) => chaos.terminate(id)));
   for (const [node, end] of ends.entries()) {
     if (end.status === "rejected") flaws.push(String(end.reason));
-    else if (end.value.code !== 0) flaws.push(`node ${node} ended with ${end.value.code} when it was asked to end`);
-    if (end.status === "fulfilled") slowestEndMs = Math.max(slowestEndMs, end.value.tookMs);
+    else if (end.value !== 0) flaws.push(`node ${node} ended with ${end.value} when it was asked to end`);
   }
   flaws.push(...chaos.deaths());
-  if (flaws.length > 0) return { flaws, entries: 0, repeats: 0, searchSteps: 0, slowestEndMs };
+  if (flaws.length > 0) return { flaws, entries: 0, repeats: 0, searchSteps: 0 };
 
   const stores = layout.nodes.map(({ dir }) => join(dir, "data", "ledger.sqlite"));
   for (const [node, store] of stores.entries()) {
     const flaw = await flawByAudit(store, layout.genesis);
     if (flaw !== undefined) flaws.push(`audit of node ${node}: ${flaw}`);
   }
-  if (flaws.length > 0) return { flaws, entries: 0, repeats: 0, searchSteps: 0, slowestEndMs };
+  if (flaws.length > 0) return { flaws, entries: 0, repeats: 0, searchSteps: 0 };
 
   const founding = readGenesisFile(layout.genesis);
   if (!founding.ok) throw new Error(founding.reason);
@@ -60,7 +58,7 @@ export async function judge(chaos: ChaosCluster, history: readonly Recorded[]): 
   const seen = flawsOfHistory(history);
   flaws.push(...seen.flaws);
   const repeats = first.length - effective(first).length;
-  return { flaws, entries: first.length, repeats, searchSteps: seen.searchSteps, slowestEndMs };
+  return { flaws, entries: first.length, repeats, searchSteps: seen.searchSteps };
 }
 
 /** Flaws of the answers alone, without any ledger: by their indices, and by a search that does not know them. */
@@ -68,8 +66,8 @@ export function flawsOfHistory(history: readonly Recorded[]): Pick<Judgement, "f
   const flaws: string[] = [];
   const order = flawOfOrder(history);
   if (order !== undefined) flaws.push(`the order of the ledger against real time: ${order}`);
-  const verdict = checkLinearizable(accountsModel, withoutWitness(history), searchMsMax);
-  if (verdict.result === "unknown") flaws.push(`no order found in ${searchMsMax} ms: ${verdict.steps} steps`);
+  const verdict = checkLinearizable(accountsModel, withoutWitness(history), searchStepsMax);
+  if (verdict.result === "unknown") flaws.push(`no order found in ${verdict.steps} steps`);
   if (verdict.result === "not linearizable")
     flaws.push(`the history is not linearizable: nothing explains ${JSON.stringify(verdict.stuck)}`);
   return { flaws, searchSteps: verdict.result === "linearizable" ? verdict.steps : 0 };
@@ -86,7 +84,7 @@ export async function judgeBroken(
   const ending = load?.end();
   await Promise.all(clients.map((client) => client.close()));
   const { flaws, searchSteps } = flawsOfHistory((await ending) ?? []);
-  return { flaws: [reason, ...deaths, ...flaws], entries: 0, repeats: 0, searchSteps, slowestEndMs: 0 };
+  return { flaws: [reason, ...deaths, ...flaws], entries: 0, repeats: 0, searchSteps };
 }
 
 export function withFlaws(judgement: Judgement, more: readonly string[]): Judgement {
@@ -98,10 +96,12 @@ async function flawByAudit(store: string, genesis: string): Promise<string | und
   return code === 0 ? undefined : `ended with ${code}: ${stdout}${stderr}`;
 }
 
-/** One may have more at its end where validators, who say their state in the log, were stopped in the middle of it. */
+/** The nodes were stopped one by one, so one ledger may end with further reports of validators, or repeats that take no effect. */
 function differenceOf(a: readonly Entry[], b: readonly Entry[]): string | undefined {
-  const more = a.length > b.length ? a.slice(b.length) : b.slice(a.length);
-  if (more.some(({ client }) => client < validatorClientsFrom)) return `${a.length} and ${b.length} entries`;
+  const longer = a.length > b.length ? a : b;
+  const more = new Set(longer.slice(Math.min(a.length, b.length)));
+  if (effective(longer).some((entry) => more.has(entry) && entry.client < validatorClientsFrom))
+    return `${a.length} and ${b.length} entries`;
   const at = a.findIndex((one, i) => {
     const other = b[i];
     if (other === undefined) return false;

@@ -22,13 +22,12 @@ export async function keepArtefacts(chaos: ChaosCluster, name: string, kept: Kep
     const pid = processes[id]?.child.pid;
     return pid === undefined ? [] : [`node ${id}: ${insidesOf(pid)}`];
   });
-  for (const { id } of layout.nodes) processes[id]?.child.kill("SIGUSR2");
-  await new Promise((resolve) => setTimeout(resolve, 500));
+  const statuses = await Promise.all(layout.nodes.map(({ id }) => chaos.cluster.status(id)));
   for (const [node, output] of chaos.outputs().entries()) writeFileSync(join(folder, `node${node}.log`), output);
   for (const { id } of layout.nodes) if (processes[id] !== undefined) await chaos.kill(id);
   cpSync(layout.dir, join(folder, "cluster"), { recursive: true, filter: (path) => !path.endsWith(".sock") });
   const { history, ...rest } = kept;
-  writeFileSync(join(folder, "failure.json"), `${JSON.stringify({ ...rest, hanging }, null, 2)}\n`);
+  writeFileSync(join(folder, "failure.json"), `${JSON.stringify({ ...rest, hanging, statuses }, null, 2)}\n`);
   writeFileSync(join(folder, "history.ndjson"), history.map((one) => `${JSON.stringify(one)}\n`).join(""));
   return folder;
 }

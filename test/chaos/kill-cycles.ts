@@ -1,13 +1,12 @@
 /** Kills and restarts nodes under load. After each cycle all ledgers have to be equal; the judge checks the whole run at the end. */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../../client/client.ts";
+import { eventually } from "../eventually.ts";
 import type { Random } from "../sim/random.ts";
 import { type ChaosCluster, makeChaosCluster } from "./chaos-cluster.ts";
 import { type Judgement, judge, judgeBroken, withFlaws } from "./judge.ts";
 import { keepArtefacts } from "./keep-artefacts.ts";
 import { type Load, startLoad } from "./load.ts";
 import { openRepeaters, type Repeater } from "./repeater.ts";
-import { agreement } from "./run-scenario.ts";
 import { seeded } from "./seeded.ts";
 
 export type CyclesOptions = {
@@ -26,22 +25,17 @@ export type CyclesReport = Judgement & {
   readonly unknown: number;
   /** Acknowledged commands that were sent again. */
   readonly sentAgain: number;
-  /** From the start of what was killed to equal ledgers: the longest, and the median. */
-  readonly recoveredMs: { readonly max: number; readonly median: number };
   readonly kept: string | undefined;
 };
 
 const size = 4;
-/** Generous: all nodes start at once, on a machine that does other things too. */
-const recoverMsMax = 60_000;
 
 type Run = {
   readonly options: CyclesOptions;
   readonly chaos: ChaosCluster;
   readonly random: Random;
   readonly clients: JunoClient[];
-  /** For each finished cycle. */
-  readonly recoveredMs: number[];
+  cycles: number;
   load: Load | undefined;
   repeater: Repeater | undefined;
   kills: number;
@@ -55,7 +49,7 @@ export async function runKillCycles(options: CyclesOptions): Promise<CyclesRepor
     chaos: await makeChaosCluster(size, 2, seeded(seed, "links")),
     random: seeded(seed, "cycles"),
     clients: [],
-    recoveredMs: [],
+    cycles: 0,
     load: undefined,
     repeater: undefined,
     kills: 0,
@@ -75,27 +69,15 @@ async function runAndJudge(run: Run): Promise<Judgement> {
     const { load, repeater } = await startWork(run);
     for (let cycle = 0; cycle < options.cycles; cycle++) await runCycle(run, load, cycle);
     const history = await load.end();
-    await agreement(chaos, recoverMsMax);
+    await chaos.cluster.agreement();
     await closeClients();
     await repeater.close();
-    await endOfLog(chaos);
     return withFlaws(await judge(chaos, history), repeater.flaws());
   } catch (error) {
     return await judgeBroken(error, chaos.deaths(), run.load, clients);
   } finally {
     await closeClients();
     await run.repeater?.close();
-  }
-}
-
-/** Waits until the log stops growing: leaders under test may append repeated commands after the last answer. */
-async function endOfLog(chaos: ChaosCluster): Promise<void> {
-  let before = -1;
-  for (;;) {
-    const { lastIndex } = await agreement(chaos, recoverMsMax);
-    if (lastIndex === before) return;
-    before = lastIndex;
-    await sleep(500);
   }
 }
 
@@ -106,7 +88,7 @@ async function startWork(run: Run): Promise<{ readonly load: Load; readonly repe
   for (let node = 0; node < size; node++) chaos.start(node);
   await chaos.cluster.leader();
   for (let client = 0; client < 2; client++) clients.push(await chaos.cluster.client(client));
-  const work = { random: seeded(seed, "load"), processes: 4, groups: 4, patienceMs: recoverMsMax, restMs: 30 };
+  const work = { random: seeded(seed, "load"), processes: 4, groups: 4, restMs: 30 };
   const repeater = await openRepeaters(chaos.cluster, clients, seeded(seed, "repeats"));
   run.repeater = repeater;
   const load = startLoad({ clients, ...work, onRecorded: repeater.acknowledged });
@@ -116,33 +98,28 @@ async function startWork(run: Run): Promise<{ readonly load: Load; readonly repe
 
 /** Kills some nodes under load, starts them again, and waits for equal ledgers. */
 async function runCycle(run: Run, load: Load, cycle: number): Promise<void> {
-  const { chaos, random, recoveredMs, options } = run;
-  const before = load.acknowledged();
-  const grown = async (count: number): Promise<void> => {
-    const until = performance.now() + recoverMsMax;
-    while (load.acknowledged() < before + count) {
-      if (performance.now() > until) throw new Error(`cycle ${cycle}: no service in ${recoverMsMax} ms`);
-      await sleep(20);
-    }
+  const { chaos, random, options } = run;
+  const answers = async (count: number): Promise<void> => {
+    const wanted = load.acknowledged() + count;
+    await eventually(`${count} answers in cycle ${cycle + 1}`, () => {
+      if (chaos.deaths().length > 0) throw new Error(`a node has ended in cycle ${cycle + 1}`);
+      return load.acknowledged() >= wanted;
+    });
   };
-  await grown(20);
-  await sleep(random.between(0, 300));
+  await answers(random.between(20, 80));
   const hit = await victims(run, cycle);
   await Promise.all(hit.map((node) => chaos.kill(node)));
   run.kills += hit.length;
   if (hit.length === size) run.allAtOnce++;
-  await sleep(random.between(0, 400));
-  const startedAt = performance.now();
+  // Three nodes go on, so the fourth has entries to catch up on.
+  if (hit.length === 1) await answers(random.between(0, 40));
   for (const node of hit) chaos.start(node);
-  await grown(40);
+  await answers(40);
   await load.pause();
-  await agreement(chaos, recoverMsMax);
-  const tookMs = performance.now() - startedAt;
-  recoveredMs.push(tookMs);
+  await chaos.cluster.agreement();
+  run.cycles++;
   load.resume();
-  options.note(
-    `cycle ${cycle + 1} of ${options.cycles}: killed ${hit.join(", ")}, equal ledgers after ${tookMs.toFixed(0)} ms`,
-  );
+  options.note(`cycle ${cycle + 1} of ${options.cycles}: killed ${hit.join(", ")}`);
 }
 
 /** The nodes that this cycle kills: all, the leader, a follower, or as many as stop a cluster of four. */
@@ -156,21 +133,17 @@ async function victims({ chaos, random, options }: Run, cycle: number): Promise<
 }
 
 async function reportOf(run: Run, judgement: Judgement): Promise<CyclesReport> {
-  const { chaos, kills, allAtOnce, recoveredMs, repeater } = run;
+  const { chaos, kills, allAtOnce, cycles, repeater } = run;
   const history = run.load?.history() ?? [];
   const failure = { flaws: judgement.flaws, history };
   return {
     ...judgement,
-    cycles: recoveredMs.length,
+    cycles,
     kills,
     allAtOnce,
     acknowledged: history.filter(({ output }) => output !== undefined).length,
     unknown: history.filter(({ output }) => output === undefined).length,
     sentAgain: repeater?.sent() ?? 0,
-    recoveredMs: {
-      max: Math.max(0, ...recoveredMs),
-      median: recoveredMs.toSorted((a, b) => a - b)[recoveredMs.length >> 1] ?? 0,
-    },
     kept: judgement.flaws.length === 0 ? undefined : await keepArtefacts(chaos, `cycles-${run.options.seed}`, failure),
   };
 }

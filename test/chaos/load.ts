@@ -23,8 +23,8 @@ export type LoadOptions = {
   readonly random: Random;
   /** Groups of accounts; nothing moves between groups. */
   readonly groups: number;
-  /** How long a command is waited for before it is given up; its outcome is then unknown. */
-  readonly patienceMs: number;
+  /** How long a command is waited for before it is given up; its outcome is then unknown. By default forever. */
+  readonly patienceMs?: number;
   /** The longest rest between two commands of a process. */
   readonly restMs: number;
   /** Told of each command that was asked, when it was answered or given up. */
@@ -95,7 +95,7 @@ export async function ask(
   client: JunoClient,
   number: number,
   input: AccountsInput,
-  patienceMs: number,
+  patienceMs?: number,
 ): Promise<Recorded> {
   const calledAt = performance.now();
   try {
@@ -104,7 +104,8 @@ export async function ask(
       envelope = Buffer.from(one?.envelope ?? []).toString("hex");
       return undefined;
     };
-    const receipt = await client.send(textOf(input), { signal: AbortSignal.timeout(patienceMs), onSigned });
+    const deadline = patienceMs === undefined ? {} : { signal: AbortSignal.timeout(patienceMs) };
+    const receipt = await client.send(textOf(input), { ...deadline, onSigned });
     const returnedAt = performance.now();
     const { request, index, outcome } = receipt;
     return {

@@ -10,7 +10,6 @@ import type { Flood } from "./floods.ts";
 import { judge } from "./judge.ts";
 import { keepArtefacts } from "./keep-artefacts.ts";
 import { type Load, startLoad } from "./load.ts";
-import { agreement } from "./run-scenario.ts";
 import { seeded } from "./seeded.ts";
 
 export type FloodOptions = {
@@ -42,7 +41,7 @@ const growthMbMax = 60;
 /** A flood goes on until it has come this far, however slow the machine is. */
 const countsMin = { attacks: 150, answers: 100 };
 
-/** Limits that every flood has to respect. */
+/** Limits that every flood has to respect on a quiet machine. */
 export function flawsOfFlood({ rssMb, floodMs, terms }: FloodReport): string[] {
   const growth = (rssMb.slopePerMinute * floodMs) / 2 / 60_000;
   return [
@@ -60,9 +59,9 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
     for (let node = 0; node < 4; node++) chaos.start(node);
     const hit = await chaos.cluster.leader();
     for (let client = 0; client < 2; client++) clients.push(await chaos.cluster.client(client));
-    const work = { random: seeded(seed, "load"), processes: 4, groups: 4, patienceMs: 60_000, restMs: 10 };
+    const work = { random: seeded(seed, "load"), processes: 4, groups: 4, restMs: 10 };
     load = startLoad({ clients, ...work });
-    while (load.acknowledged() < 200) await sleep(20);
+    await eventually("the first 200 answers", () => (load?.acknowledged() ?? 0) >= 200);
     const calmPerSecond = await rateOf(load, calmMs, (answers) => answers > 0);
     const before = await rssOf(chaos, hit);
     const flood = start(chaos, hit);
@@ -83,7 +82,7 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
     const attacksPerSecond = (flood.count() * 1000) / (performance.now() - began);
     const after = await rssOf(chaos, hit);
     const history = await load.end();
-    await agreement(chaos, 60_000);
+    await chaos.cluster.agreement();
     await Promise.all(clients.map((client) => client.close()));
     const { flaws } = await judge(chaos, history);
     const kept = flaws.length === 0 ? undefined : await keepArtefacts(chaos, "flood", { flaws, history });
@@ -106,7 +105,7 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
   }
 }
 
-/** Measures for `ms`, and then until `isEnough` holds for the number of answers. Throws if that takes a further minute. */
+/** Measures for `ms`, and then until `isEnough` holds for the number of answers. */
 async function rateOf(load: Load, ms: number, isEnough: (answers: number) => boolean): Promise<number> {
   const [count, began] = [load.acknowledged(), performance.now()];
   await sleep(ms);
@@ -115,11 +114,8 @@ async function rateOf(load: Load, ms: number, isEnough: (answers: number) => boo
 }
 
 async function rssOf(chaos: ChaosCluster, node: number): Promise<{ readonly mb: number; readonly term: number }> {
-  for (let tries = 0; tries < 10; tries++) {
-    const status = await chaos.cluster.status(node);
-    if (status !== undefined) return { mb: status.rssBytes / mb, term: status.counters.endedTerms?.failed ?? 0 };
-  }
-  throw new Error(`node ${node} does not tell its memory`);
+  const status = await eventually(`the memory of node ${node}`, () => chaos.cluster.status(node));
+  return { mb: status.rssBytes / mb, term: status.counters.endedTerms?.failed ?? 0 };
 }
 
 /** Of the straight line nearest to the samples, by least squares: MB a millisecond. */

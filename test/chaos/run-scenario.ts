@@ -121,7 +121,7 @@ async function converge(chaos: ChaosCluster, load: Load, withinMs: number): Prom
 }
 
 /** Waits until all nodes, each of which has to run, hold and have applied the same. */
-export async function agreement(chaos: ChaosCluster, withinMs: number): Promise<NodeStatus> {
+async function agreement(chaos: ChaosCluster, withinMs: number): Promise<NodeStatus> {
   const until = performance.now() + withinMs;
   for (;;) {
     const nodes = Array.from({ length: chaos.size }, (_, node) => node);

@@ -66,7 +66,8 @@ withH2load("peers: etcd by h2load (needs apt-get install etcd-server nghttp2-cli
 const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial.skip;
 
 withHosts("hosts: a command alone takes the link's delay both ways (needs root and iproute2)", async (t) => {
-  const line = "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20";
+  const line =
+    "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20 --set consensus.timeoutScale=60";
   const { rows } = await measured(t, line);
   t.true(oneOf(rows, "latency p50", "demo, one at a time") >= 60);
   t.is(oneOf(rows, "elections"), 0);

@@ -42,6 +42,9 @@ export const rareHeartbeats = { JUNO_CONSENSUS_TICK_MS: "50", JUNO_CONSENSUS_HEA
 
 export const mostlyIdle: Readonly<Record<string, string>> = { ...oneThread, ...rareHeartbeats };
 
+/** For journeys: nodes, clients and gateways wait so long for each other that a starved machine seldom meets a limit. */
+export const patient = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10", JUNO_CLIENT_TIMEOUT_SCALE: "10" } as const;
+
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 
 export type TestCluster = {
@@ -178,7 +181,7 @@ function whileAllRun<T>(state: State, what: string, ask: (state: State) => Promi
     return [what, ...lines].join("\n");
   };
   return eventually(explained, () => {
-    if (state.processes.some((running) => running !== undefined && running.child.exitCode !== null))
+    if (state.processes.some((running) => typeof running?.child.exitCode === "number"))
       throw new Error(`a node has ended during the wait for ${explained()}`);
     return ask(state);
   });

@@ -18,7 +18,6 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { eventually } from "../eventually.ts";
-import { isLongForm } from "../search-size.ts";
 import { httpOf, juno, saved } from "./application-cluster.ts";
 import { clusterOf, type TestCluster } from "./cluster-processes.ts";
 import { makeLaterNode, must } from "./member-changes.ts";
@@ -104,11 +103,7 @@ function checkLongRun(t: ExecutionContext, samples: readonly Sample[], node: num
   t.true(peaks[4] <= 1.25 * Math.max(...peaks.slice(0, 3)), "memory levels off");
 }
 
-function isInThisRun({ from }: Load): boolean {
-  return from === undefined || longMs > 0 || (from === "long form" && isLongForm);
-}
-
-for (const load of loads.filter(isInThisRun)) {
+for (const load of loads.filter(({ isOnlyInSoak }) => !isOnlyInSoak || longMs > 0)) {
   test.serial(
     `under ${load.name}, probes answer, checkpoints, pruning and time advance, and SIGTERM stops`,
     async (t) => {

@@ -12,8 +12,8 @@ export type Load = {
   readonly stateMegabytes?: number;
   /** Brings checkpoints close enough for a short run. Without it, gas does. */
   readonly checkpointEntries?: number;
-  /** The shortest run that has it; by default the slow tier. Only the soak is long enough for checkpoints that are far apart. */
-  readonly from?: "long form" | "soak";
+  /** Only the soak is long enough for checkpoints that are far apart. */
+  readonly isOnlyInSoak?: true;
   /** So many rounds are in flight. */
   readonly open: number;
   readonly round: (client: JunoClient) => Promise<unknown>;
@@ -60,8 +60,8 @@ export const loads: readonly Load[] = [
     round: (client) => Promise.all(client.sendBatch(Array(500).fill("AdjustAccount a 1%1"))),
   },
   { name: "expensive calls on 5 MB", stateMegabytes: 5, open: 32, round: spin },
-  { name: "expensive calls on 50 MB", from: "long form", stateMegabytes: 50, open: 32, round: spin },
-  { name: "large results alone", from: "soak", open: 16, round: fetchLarge },
+  { name: "expensive calls on 50 MB", stateMegabytes: 50, open: 32, round: spin },
+  { name: "large results alone", isOnlyInSoak: true, open: 16, round: fetchLarge },
   {
     name: "large results between expensive calls",
     checkpointEntries: 500,
@@ -71,14 +71,12 @@ export const loads: readonly Load[] = [
   },
   {
     name: "queries",
-    from: "long form",
     checkpointEntries: 100,
     open: 16,
     round: (client) => accepted(client.query("load\nwork(20)")),
   },
   {
     name: "an application's commands",
-    from: "long form",
     application: slowStore,
     checkpointEntries: 200,
     open: 64,

@@ -28,7 +28,7 @@ export function run({ folder, env, adapt }: Reader, line: string): Promise<strin
   const expected = Number(/ # .*exits with (\d+)/.exec(line)?.[1] ?? 0);
   const command = adapt(line.replace(/ +# [^'"]*$/, ""));
   return new Promise((resolve, reject) => {
-    const child = execFile("sh", ["-c", command], { cwd: folder, env, timeout: 120_000 }, (_, stdout, stderr) => {
+    const child = execFile("sh", ["-c", command], { cwd: folder, env }, (_, stdout, stderr) => {
       if (child.exitCode === expected && !child.killed) resolve(stdout + stderr);
       else reject(new Error(`${command}: ended with ${child.exitCode ?? child.signalCode}\n${stdout}${stderr}`));
     });

@@ -3,11 +3,10 @@
  * tests. `npx ava FILE` runs any of them alone.
  */
 
-import { readFileSync } from "node:fs";
 import { matchesGlob } from "node:path";
-import { type Selection, selectFiles } from "./selection.ts";
-
-const root = new URL("../..", import.meta.url);
+import { sourceOf } from "./imported-files.ts";
+import { matching, type Selection, selectFiles } from "./selection.ts";
+import { searches } from "./tiers.ts";
 
 /** Folders whose tests run the same code. Each group has a file of its name next to this one. */
 const groups = {
@@ -19,19 +18,17 @@ const groups = {
 
 export type Group = keyof typeof groups;
 
-/** Hooks would apply to all files of a group. The others start processes, change their own, or measure its time or memory. */
+/** Hooks would apply to all files of a group. The others start processes, change their own, or count its objects. */
 const needsOwnProcess =
-  /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|queryObjects|process\.env\.\w+ =|chdir/;
+  /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|queryObjects|process\.env\.\w+ =|chdir/;
 
 /** The selected files that share a process, each with its group. */
 function groupsByFile(selection: Selection): Map<string, string> {
-  const isQuick = selection.tier === "quick" || selection.tier === "engine";
-  const together = new Set(selectFiles({ tier: "shorter" }));
+  const together = new Set(selection.tier === "quick" ? selectFiles(selection) : matching(searches.together));
   const byFile = new Map<string, string>();
-  for (const file of selectFiles(selection).filter((file) => isQuick || together.has(file))) {
+  for (const file of selectFiles(selection).filter((file) => together.has(file))) {
     const [group] = Object.entries(groups).find(([, glob]) => matchesGlob(file, glob)) ?? [];
-    if (group !== undefined && !needsOwnProcess.test(readFileSync(new URL(file, root), "utf8")))
-      byFile.set(file, group);
+    if (group !== undefined && !needsOwnProcess.test(sourceOf(file))) byFile.set(file, group);
   }
   return byFile;
 }

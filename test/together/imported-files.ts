@@ -1,23 +1,27 @@
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { posix } from "node:path";
 
 const root = new URL("../..", import.meta.url);
 
 /** Imports of values, and modules that are loaded by their URL, such as a worker's. */
 const reference = /(?:^import (?!type )[^;"]*|import\(|new URL\()"([^"]+\.ts)"/gm;
 
+const sources = new Map<string, string>();
+const imports = new Map<string, string[]>();
+
 export function sourceOf(file: string): string {
-  return readFileSync(new URL(file, root), "utf8");
+  return sources.getOrInsertComputed(file, () => readFileSync(new URL(file, root), "utf8"));
+}
+
+function importsOf(file: string): string[] {
+  return [...sourceOf(file).matchAll(reference)]
+    .map(([, specifier = ""]) => posix.join(posix.dirname(file), specifier))
+    .filter((path) => path.startsWith("test/") && existsSync(new URL(path, root)));
 }
 
 /** `files`, and all files below test/ that they load, directly or not. */
 export function withImportedFiles(files: readonly string[]): string[] {
   const found = new Set(files);
-  for (const file of found) {
-    for (const [, specifier = ""] of sourceOf(file).matchAll(reference)) {
-      const path = join(dirname(file), specifier);
-      if (path.startsWith("test/") && existsSync(new URL(path, root))) found.add(path);
-    }
-  }
+  for (const file of found) for (const path of imports.getOrInsertComputed(file, importsOf)) found.add(path);
   return [...found];
 }

@@ -77,6 +77,17 @@ test("a failed run ends with a command that repeats only the failed files, under
   t.deepEqual([again.code, again.lines.at(-1)], [1, lines.at(-1)]);
 });
 
+test("--stress runs 16 copies of a file, and fails if one of them does", async (t) => {
+  const source = `import { mkdirSync } from "node:fs";
+    test("all but the first", (t) => t.is(mkdirSync("taken", { recursive: true }), undefined));`;
+  const { code, lines } = await project(t, source)("scripts/test.sh", "--stress", "a.test.js");
+  t.is(code, 1);
+  t.deepEqual(lines.slice(-2), [
+    "15 of 16 copies passed.",
+    "To repeat what failed: ./scripts/test.sh --stress a.test.js",
+  ]);
+});
+
 test("a step without tests is repeated by its own command", async (t) => {
   const scripts = { types: "exit 0", lint: "exit 1" };
   const { lines } = await project(t, passing, { "package.json": JSON.stringify({ scripts }) })(".ci/run", "quick");

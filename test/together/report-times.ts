@@ -1,6 +1,6 @@
 import type { FileTime } from "./watch-run.ts";
 
-/** A file that takes more processor time belongs in the slow tier. */
+/** A file that takes more processor time does not belong in the quick tier. */
 const quickFileMs = 5000;
 const listedCountMin = 5;
 
@@ -12,6 +12,6 @@ export function reportTimes(times: readonly FileTime[], listed: "all" | "quick" 
     .toSorted((a, b) => b.cpuMs - a.cpuMs)
     .filter((time, rank) => listed === "all" || rank < listedCountMin || isTooLong(time))
     .map(({ file, wallMs, cpuMs }) => `${seconds(wallMs)} ${seconds(cpuMs)}  ${file}`);
-  const advice = `A new file that takes ${quickFileMs / 1000} processor seconds or more belongs in test/together/slow-files.ts.`;
+  const advice = `A new file that takes ${quickFileMs / 1000} processor seconds or more belongs in another tier: see test/together/tiers.ts.`;
   return ["  seconds processor  file", ...rows, ...(times.some(isTooLong) ? [advice] : [])];
 }

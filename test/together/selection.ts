@@ -1,16 +1,17 @@
 /** Which test files a run has, and in which order they start. */
 import { globSync } from "node:fs";
-import { areas, inBoth, repeats, withLongForm, withTools } from "./slow-files.ts";
+import { sourceOf, withImportedFiles } from "./imported-files.ts";
+import { areas, defaultArea, journeys, searches, speed } from "./tiers.ts";
+
+export const gateTiers = ["quick", "searches", "journeys"] as const;
 
 /** The usage in run-arguments.ts describes each of these. */
-export type Tier = "quick" | "engine" | "slow" | "tools" | "shorter" | "repeats";
+export type Tier = (typeof gateTiers)[number] | "system" | "speed";
 
 export type Selection = {
   readonly tier: Tier;
-  /** Only the files of these areas of the slow tier. */
+  /** Only the files of these areas of the system tier. */
   readonly areas?: readonly string[];
-  /** Only every `count`th file, from the `number`th on. */
-  readonly part?: { readonly number: number; readonly count: number };
 };
 
 /** Set by scripts/run-tests.ts, unless its command line names the files. */
@@ -18,14 +19,11 @@ export const selectionOfRun: Selection | undefined = process.env.TEST_SELECTION
   ? JSON.parse(process.env.TEST_SELECTION)
   : undefined;
 
-export const engineFolders: readonly string[] = ["consensus", "actors", "client", "pools", "wire", "transport"];
-
 /** These take longest. They start first, so that no processor is idle at the end. */
 const longest =
-  /\/together\/|\/(history|kill-cycles|liars|mutants|package|bench-(all|faults|ssh|verbs)|flags|mishaps|console|gaps|old-answers|old-copies-mixed|watched-links|benchmarking|going-back|mixed-cluster|under-load|wrong-checkpoints)\.test\.ts$/;
+  /\/together\/|\/(history|liars|mutants|package|bench-(all|faults|ssh|verbs)|flags|mishaps|console|gaps|old-answers|old-copies-mixed|watched-links|benchmarking|going-back|mixed-cluster|under-load|wrong-checkpoints)\.test\.ts$/;
 
 export function byStart(a: string, b: string): number {
-  // Parts may run on machines with different locales.
   return Number(longest.test(b)) - Number(longest.test(a)) || a.localeCompare(b, "en");
 }
 
@@ -37,30 +35,49 @@ export function matching(patterns: readonly string[]): string[] {
   );
 }
 
-/** The slow tier's files, each with its area. */
-function areasByFile(): Map<string, string> {
-  const byFile = new Map<string, string>();
-  for (const [name, { alone, together }] of Object.entries(areas))
-    for (const file of matching([...alone, ...together])) if (!byFile.has(file)) byFile.set(file, name);
-  for (const file of matching(repeats)) byFile.delete(file);
-  return byFile;
+/** The usual ways to start nodes. If a quick test or a search finds another, loading/no-nodes.cjs stops it. */
+const nodeStart =
+  /^import \{[^}]*\b(makeCluster|clusterOf|startNode)\b[^}]*\} from "[^"]*\/(cluster-processes|start-node|index)\.ts"/m;
+
+function startsNode(file: string): boolean {
+  return withImportedFiles([file]).some((loaded) => nodeStart.test(sourceOf(loaded)));
 }
 
-function filesOfTier({ tier, areas: names = Object.keys(areas) }: Selection): string[] {
-  if (tier === "tools") return matching(withTools);
-  if (tier === "shorter") return matching(Object.values(areas).flatMap((area) => area.together));
-  if (tier === "repeats") return matching([...repeats, ...withLongForm]);
-  const slow = areasByFile();
-  if (tier === "slow") return [...slow].filter(([, area]) => names.includes(area)).map(([file]) => file);
-  const elsewhere = new Set([...slow.keys(), ...matching(repeats)]);
-  for (const file of matching(inBoth)) elsewhere.delete(file);
-  const patterns = tier === "engine" ? engineFolders.map((folder) => `${folder}/**/*`) : ["**/*"];
-  return matching(patterns).filter((file) => !elsewhere.has(file));
+type Place = { readonly tier: Tier; readonly area?: string };
+
+let places: Map<string, Place> | undefined;
+
+/** Each test file with its place. The first list that names a file decides. */
+function placesByFile(): Map<string, Place> {
+  if (places !== undefined) return places;
+  const lists: [readonly string[], Place][] = [
+    [[...searches.alone, ...searches.together], { tier: "searches" }],
+    [journeys, { tier: "journeys" }],
+    [speed, { tier: "speed" }],
+    ...Object.entries(areas).map(([area, { files }]): [readonly string[], Place] => [files, { tier: "system", area }]),
+  ];
+  places = new Map();
+  for (const [patterns, place] of lists) for (const file of matching(patterns)) places.getOrInsert(file, place);
+  for (const file of matching(["**/*"]))
+    places.getOrInsertComputed(file, () =>
+      startsNode(file) ? { tier: "system", area: defaultArea } : { tier: "quick" },
+    );
+  return places;
 }
 
-export function selectFiles(selection: Selection): string[] {
-  const { number, count } = selection.part ?? { number: 1, count: 1 };
-  return filesOfTier(selection)
-    .sort(byStart)
-    .filter((_, i) => i % count === number - 1);
+export function selectFiles({ tier, areas: names }: Selection): string[] {
+  return [...placesByFile()]
+    .filter(([, place]) => place.tier === tier && (names === undefined || names.includes(place.area ?? "")))
+    .map(([file]) => file)
+    .sort(byStart);
+}
+
+/** The areas that name one of these paths, or whose tests load one. */
+export function areasTouchedBy(changed: readonly string[]): string[] {
+  return Object.entries(areas)
+    .filter(([name, { after }]) => {
+      const paths = [...after, ...withImportedFiles(selectFiles({ tier: "system", areas: [name] }))];
+      return changed.some((file) => paths.some((path) => file === path || file.startsWith(`${path}/`)));
+    })
+    .map(([name]) => name);
 }

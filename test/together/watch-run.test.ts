@@ -34,6 +34,18 @@ for (const [what, source] of [
   });
 }
 
+test("a file that hangs is reported with the waits that have not ended", async (t) => {
+  const source = `import { eventually } from "${import.meta.resolve("../eventually.ts")}";
+    test("a", async (t) => {
+      const startedAt = Date.now();
+      await eventually("a short while", () => Date.now() > startedAt + 1500);
+      await eventually(() => "a leader", () => false);
+    });`;
+  t.like(await run(t, source, 15_000), {
+    flaws: ["a.test.js did not end within 15 s, and was waiting for a leader"],
+  });
+});
+
 for (const [what, source] of [
   ["fails a test", 'test("a", (t) => t.fail());'],
   ["fails a hook", 'test.after.always((t) => t.fail()); test("a", (t) => t.pass());'],

@@ -1,6 +1,6 @@
 /**
- * Runs ava, and ends each test file that hangs and each process that a file leaves behind. ava's own timeout cannot do that: it waits
- * until all files are silent, and one long `t.timeout` switches it off.
+ * Runs ava, and ends each test file that hangs and each process that a file leaves behind. This is the tests' only deadline.
+ * ava's own timeout cannot do that, since it waits until all files are silent.
  */
 import { type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,6 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { readFailures } from "./failed-files.ts";
 import { type Progress, readProgress } from "./progress.ts";
+import { openWaits } from "./waits.ts";
 
 const ava = fileURLToPath(new URL("../../node_modules/.bin/ava", import.meta.url));
 
@@ -46,7 +47,8 @@ export async function watchRun(
       if (ended.has(pid)) continue;
       if (!signal(pid, 0)) ended.add(pid);
       else if (atMs <= begunBeforeMs) {
-        flaws.push(`${file} ${why}`);
+        const waits = openWaits(journal, file).map((what) => `, and was waiting for ${what}`);
+        flaws.push(`${file} ${why}${waits.join("")}`);
         ended.add(pid);
         signal(pid, "SIGKILL");
         for (const one of processesOf(journal)) if (one.file === file) signal(one.pid, "SIGKILL");

@@ -10,7 +10,7 @@ import { partition } from "./partition.ts";
 import { type RegisterInput, type RegisterOutput, registerModel } from "./register-model.ts";
 import { sampleHistory } from "./sample-history.ts";
 
-const budgetMs = 60_000;
+const stepsMax = 20_000_000;
 const never = Number.POSITIVE_INFINITY;
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
@@ -50,7 +50,7 @@ function disagreeing(): RegisterOperation[] {
 
 for (const [name, good, history] of registers) {
   test(`registers: ${name}`, (t) => {
-    t.is(checkLinearizable(registerModel, history, budgetMs).result, good ? "linearizable" : "not linearizable");
+    t.is(checkLinearizable(registerModel, history, stepsMax).result, good ? "linearizable" : "not linearizable");
     t.is(isLinearizableByDefinition({ ...registerModel, initial: 0 }, oneRegister(history)), good);
   });
 }
@@ -102,7 +102,7 @@ const accounts: readonly [name: string, good: boolean, history: readonly Account
 
 for (const [name, good, history] of accounts) {
   test(`accounts: ${name}`, (t) => {
-    t.is(checkLinearizable(accountsModel, history, budgetMs).result, good ? "linearizable" : "not linearizable");
+    t.is(checkLinearizable(accountsModel, history, stepsMax).result, good ? "linearizable" : "not linearizable");
     t.is(isLinearizableByDefinition(accountsModel, history), good);
   });
 }
@@ -132,7 +132,7 @@ test("2,000 small histories, valid and damaged: the verdict matches the definiti
     const made = sampleHistory(random, options);
     const history = withoutWitness(seed % 2 === 0 ? made : spoil(seed, made));
     const good = isLinearizableByDefinition(accountsModel, history);
-    t.is(checkLinearizable(accountsModel, history, budgetMs).result === "linearizable", good, `seed ${seed}`);
+    t.is(checkLinearizable(accountsModel, history, stepsMax).result === "linearizable", good, `seed ${seed}`);
     if (seed % 2 === 0) t.true(good, `seed ${seed}`);
     verdicts[good ? "good" : "bad"]++;
   }
@@ -145,8 +145,8 @@ test("the definition gives the same verdict for a history and for its parts", (t
   for (let seed = 0; seed < 400; seed++) {
     const made = sampleHistory(seeded(seed), { clients: 3, operations: 12, accounts: 5, lost: 0.1 });
     const history = withoutWitness(seed % 2 === 0 ? made : spoil(seed, made));
-    const apart = checkLinearizable(accountsModel, history, budgetMs);
-    t.is(apart.result, checkLinearizable(whole, history, budgetMs).result, `seed ${seed}`);
+    const apart = checkLinearizable(accountsModel, history, stepsMax);
+    t.is(apart.result, checkLinearizable(whole, history, stepsMax).result, `seed ${seed}`);
   }
 });
 
@@ -165,7 +165,7 @@ const large = { clients: 10, operations: 5_000, accounts: 9, lost: 0.002 };
 test("a long history of ten clients with some lost answers is valid", (t) => {
   const history = withoutWitness(sampleHistory(seeded(1), large));
   t.true(history.some(({ output }) => output === undefined));
-  t.is(checkLinearizable(accountsModel, history, budgetMs).result, "linearizable");
+  t.is(checkLinearizable(accountsModel, history, stepsMax).result, "linearizable");
 });
 
 test("one stale answer at the end of a history is found", (t) => {
@@ -173,20 +173,20 @@ test("one stale answer at the end of a history is found", (t) => {
     const options = { clients: 4, operations: 300, accounts: 4, lost: 0 };
     const history = withoutWitness(sampleHistory(seeded(seed), options));
     const end = Math.max(...history.map(({ returnedAt }) => returnedAt));
-    const bad = checkLinearizable(accountsModel, [...history, observed("a0", null, end + 1)], budgetMs);
+    const bad = checkLinearizable(accountsModel, [...history, observed("a0", null, end + 1)], stepsMax);
     t.is(bad.result, "not linearizable");
     if (bad.result === "not linearizable") t.deepEqual(bad.stuck?.input, { kind: "observe", account: "a0" });
   }
 });
 
-test("without time the verdict is unknown, never valid", (t) => {
+test("without enough steps the verdict is unknown, never valid", (t) => {
   const history = withoutWitness(sampleHistory(seeded(2), large));
-  t.is(checkLinearizable(accountsModel, history, -1).result, "unknown");
+  t.is(checkLinearizable(accountsModel, history, 1000).result, "unknown");
 });
 
 test("an impossible history is rejected", (t) => {
-  t.throws(() => checkLinearizable(registerModel, [read(0, 2, 1)], budgetMs), { message: /called at 2 returned at 1/ });
-  t.throws(() => checkLinearizable(registerModel, [{ ...read(0, 0, 1), returnedAt: never }], budgetMs));
+  t.throws(() => checkLinearizable(registerModel, [read(0, 2, 1)], stepsMax), { message: /called at 2 returned at 1/ });
+  t.throws(() => checkLinearizable(registerModel, [{ ...read(0, 0, 1), returnedAt: never }], stepsMax));
 });
 
 test("witness: the order of the indices explains a valid history, and each damaged one is found", (t) => {

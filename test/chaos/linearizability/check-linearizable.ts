@@ -22,22 +22,21 @@ export type Verdict<Input, Output> =
   /** The time was over; this must count as a failure, or a slow machine would pass everything. */
   | { readonly result: "unknown"; readonly part: History<Input, Output>; readonly steps: number };
 
-/** Searches each independent part of the history, `budgetMs` milliseconds in all. */
+/** Searches each independent part of the history, in `stepsMax` steps in all. */
 export function checkLinearizable<State, Input, Output>(
   model: Model<State, Input, Output>,
   history: History<Input, Output>,
-  budgetMs: number,
+  stepsMax: number,
 ): Verdict<Input, Output> {
   for (const { calledAt, returnedAt, output } of history) {
     if (!(returnedAt >= calledAt)) throw new Error(`an operation called at ${calledAt} returned at ${returnedAt}`);
     if ((output === undefined) !== (returnedAt === Number.POSITIVE_INFINITY))
       throw new Error("an operation without an output returns at infinity, and no other does");
   }
-  const deadline = performance.now() + budgetMs;
   const parts = partition(model, history);
   let steps = 0;
   for (const part of parts) {
-    const found = searchOrder(model, part, deadline);
+    const found = searchOrder(model, part, stepsMax - steps);
     steps += found.steps;
     if (found.result === "unknown") return { result: "unknown", part, steps };
     if (found.result === "not linearizable") {

@@ -21,7 +21,6 @@ export type Found<Input, Output> =
       readonly stuck: Operation<Input, Output> | undefined;
     };
 
-const stepsBetweenLooks = 256;
 const shownMax = 20;
 
 /** An operation in the order, with the model's state before it. `lost` is its place among the operations of unknown outcome. */
@@ -57,11 +56,11 @@ type Search<State, Input, Output> = {
   stuck: Operation<Input, Output> | undefined;
 };
 
-/** Ends with `unknown` when `deadline`, on the clock of `performance.now`, is over. */
+/** Ends with `unknown` after `stepsMax` steps. */
 export function searchOrder<State, Input, Output>(
   model: Model<State, Input, Output>,
   history: History<Input, Output>,
-  deadline: number,
+  stepsMax: number,
 ): Found<Input, Output> {
   const known = history.filter(({ output }) => output !== undefined);
   if (known.length === 0) return { result: "linearizable", steps: 0 };
@@ -70,7 +69,7 @@ export function searchOrder<State, Input, Output>(
   let steps = 0;
   // An operation without an answer need not have happened: all others placed is enough.
   while (search.missing > 0) {
-    if (++steps % stepsBetweenLooks === 0 && performance.now() > deadline) return { result: "unknown", steps };
+    if (++steps > stepsMax) return { result: "unknown", steps };
     if (tryKnown(search) || tryLost(search)) continue;
     if (search.placed.length > search.longestCount) keepLongest(search);
     if (!goBack(search)) return { result: "not linearizable", steps, placed: search.longest, stuck: search.stuck };

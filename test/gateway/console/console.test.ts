@@ -3,34 +3,31 @@
  * tests share the cluster and the page.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
+import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import type { Browser, Page } from "playwright-core";
-import { openClientOf } from "../../../client/open-client.ts";
 import { readStatus } from "../../../cluster/status/read-status.ts";
 import { actorNames } from "../../../cluster/threads/layout.ts";
 import { findCluster } from "../../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../../config/gateway-config.ts";
 import type { ClusterAnswer } from "../../../gateway/console/cluster-view.ts";
 import { openLedger } from "../../../sdk/index.ts";
-import { temporaryFolder } from "../../cli/juno-process.ts";
 import { accepted } from "../../cluster/reason-of.ts";
 import { junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
 import { eventually } from "../../eventually.ts";
 import { linkedCluster, untilPages } from "../../monitoring/watched-cluster.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
-import { executablePath, launchChromium } from "./launch-chromium.ts";
+import { openConsoleOfUp } from "./console-of-up.ts";
+import { executablePath, newPage } from "./launch-chromium.ts";
 
-const folder = temporaryFolder();
-const dir = join(folder.path, "cluster");
-const errors: string[] = [];
-let up: ChildProcess;
+const stack = new AsyncDisposableStack();
+let dir: string;
 let url: string;
+let errors: readonly string[];
 let browser: Browser;
 let page: Page;
 
@@ -38,41 +35,10 @@ const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
 
 test.before(async () => {
-  const args = [junoEntry, "up", "-n", "4", "--dir", dir, "--base-port", "0"];
-  up = spawn(process.execPath, args, {
-    env: { ...process.env, ...mostlyIdle },
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  let shown = "";
-  up.stderr?.on("data", (data) => (shown += data));
-  url = await eventually("the page's address", async () => /In a browser: (\S+)/.exec(shown)?.[1]);
-  await eventually(
-    "the gateway",
-    async () => (await fetch(`${url}/v1/accounts`).catch(() => undefined))?.ok || undefined,
-  );
-  if (!existsSync(executablePath)) return;
-  browser = await launchChromium();
-  page = await browser.newPage({ viewport: { width: 360, height: 800 } });
-  page.setDefaultTimeout(60_000);
-  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-  page.on("pageerror", (error) => errors.push(String(error)));
-  await page.goto(url);
+  ({ dir, url, errors, browser, page } = await openConsoleOfUp(stack));
 });
 
-test.after.always(async () => {
-  await browser?.close();
-  if (up !== undefined && up.exitCode === null) {
-    up.kill("SIGTERM");
-    await once(up, "exit");
-  }
-  folder.remove();
-});
-
-run("shows four nodes, one of them as the leader", async (t) => {
-  await page.locator(".node-leader").waitFor();
-  t.is(await page.locator(".node").count(), 4);
-  await page.getByText("All nodes work").waitFor();
-});
+test.after.always(() => stack.disposeAsync());
 
 run("says on each tab how far the gateway is behind, until it has caught up", async (t) => {
   let behind = 494_192;
@@ -91,7 +57,7 @@ run("says on each tab how far the gateway is behind, until it has caught up", as
   await page.unrouteAll({ behavior: "wait" });
 });
 
-run("sends a typed command, and a flood, which draws the curve", async (t) => {
+run("sends a flood, which draws the curve, and then a typed command", async (t) => {
   await page.getByRole("button", { name: "Prepare Acct1 and Acct2" }).click();
   await page.getByRole("button", { name: "Flood 1,000", exact: true }).click();
   await page.locator(".flood-report").waitFor();
@@ -186,20 +152,9 @@ run(
   },
 );
 
-run("a row of the ledger leads to its certificate, and the text of others stays text", async (t) => {
-  const opened = await openClientOf(join(dir, "client1", "config.toml"), {});
-  if (!opened.ok) return t.fail(opened.reason);
-  await opened.value.client.send('<img src="x" onerror="document.title = 1">');
-  await opened.value.client.close();
-  await page.getByRole("link", { name: "<img src" }).first().click();
-  t.regex(await page.getByText("validators signed").innerText(), /^Committed: a quorum of 3 /);
-  t.regex(await page.title(), /^entry \/ \d+ · Juno$/);
-  t.is(await page.locator("main img").count(), 0);
-});
-
 run("a page of another origin learns why it is refused", async (t) => {
   const { port } = new URL(url);
-  const other = await browser.newPage();
+  const other = await newPage(browser);
   await other.goto(`http://localhost:${port}/livez`);
   const program = `import("/assets/sdk/index.js")
     .then(({ openLedger }) => openLedger("http://127.0.0.1:${port}").send("ObserveAccounts"))
@@ -252,7 +207,7 @@ run("the long flood outlasts the kill of its leader, and ends with its button", 
 });
 
 run("labels of failures that follow each other closely do not overprint", async (t) => {
-  const other = await browser.newPage({ viewport: { width: 1200, height: 800 } });
+  const other = await newPage(browser, { viewport: { width: 1200, height: 800 } });
   t.teardown(() => other.close());
   // Every node seems to have another process in each answer.
   let answers = 0;
@@ -285,8 +240,7 @@ for (const count of [4, 64]) {
   run(
     `with ${count} nodes, chart and flood are on the first screen, and a quarter that fails gets one mark`,
     async (t) => {
-      const other = await browser.newPage({ viewport: { width: 1440, height: 790 } });
-      other.setDefaultTimeout(60_000);
+      const other = await newPage(browser, { viewport: { width: 1440, height: 790 } });
       t.teardown(() => other.close());
       // Copies of a real answer's node, since 64 nodes would take a minute.
       const real: ClusterAnswer = JSON.parse(await (await fetch(`${url}/v1/cluster`)).text());
@@ -322,8 +276,7 @@ run("the headline tells a busy gateway from one that is frozen or has lost the v
   t.teardown(() => gateway.kill("SIGKILL"));
   const { listen } = accepted(readGatewayConfig(cluster.layout.gateway, {}, {})).gateway;
   await untilPages([...cluster.urls, listen], "/readyz", /^ready/);
-  const other = await browser.newPage();
-  other.setDefaultTimeout(60_000);
+  const other = await newPage(browser);
   t.teardown(() => other.close());
   await other.goto(listen);
   const good = other.locator(".health-good", { hasText: "All nodes work" });
@@ -358,7 +311,7 @@ run("the headline tells a busy gateway from one that is frozen or has lost the v
   await bad("This gateway reaches no validator").waitFor();
 });
 
-run("fits on a phone, and the browser logs no error", async (t) => {
+run("after all this, it still fits on a phone, and the browser has logged no error", async (t) => {
   t.true(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
   t.deepEqual(errors, []);
 });

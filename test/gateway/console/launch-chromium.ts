@@ -1,6 +1,6 @@
 /** Starts Debian's Chromium for the tests of pages. */
 
-import { type Browser, chromium } from "playwright-core";
+import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { findProgram } from "../../find-program.ts";
 
 /** Empty if it is not installed. */
@@ -19,5 +19,12 @@ const unusedFeatures = [
 export function launchChromium(...more: readonly string[]): Promise<Browser> {
   // Root needs --no-sandbox. The pages are this checkout's own.
   const args = ["--no-sandbox", "--disable-gpu", `--disable-features=${unusedFeatures.join()}`, ...more];
-  return chromium.launch({ executablePath, args });
+  return chromium.launch({ executablePath, args, timeout: 0 });
+}
+
+/** A page whose waits have no deadline, as in eventually.ts. */
+export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await browser.newPage(options);
+  page.setDefaultTimeout(0);
+  return page;
 }

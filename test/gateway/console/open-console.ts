@@ -2,7 +2,7 @@
 import type { ExecutionContext } from "ava";
 import type { Locator, Page } from "playwright-core";
 import type { Shop } from "../shop.ts";
-import { launchChromium } from "./launch-chromium.ts";
+import { launchChromium, newPage } from "./launch-chromium.ts";
 
 type Gateway = Awaited<ReturnType<Shop["startGateway"]>>;
 type OpenConsole = Shop & Gateway & { readonly page: Page; readonly button: (name: string) => Locator };
@@ -11,8 +11,7 @@ export async function openConsole(t: ExecutionContext, shop: Shop): Promise<Open
   const gateway = await shop.startGateway();
   const browser = await launchChromium();
   t.teardown(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(60_000);
+  const page = await newPage(browser);
   page.on("pageerror", (error) => t.fail(String(error)));
   return { ...shop, ...gateway, page, button: (name: string) => page.getByRole("button", { name, exact: true }) };
 }

@@ -1,6 +1,6 @@
 /** A few kill cycles; `npm run chaos -- --cycles` runs hundreds. */
 import test from "ava";
-import { runKillCycles } from "./kill-cycles.ts";
+import { runKillCycles } from "../chaos/kill-cycles.ts";
 
 test("kill -9 of all nodes, then of some, under load: all ledgers are equal after each cycle", async (t) => {
   const report = await runKillCycles({ cycles: 2, seed: 1, allEvery: 2, note: (line) => t.log(line) });

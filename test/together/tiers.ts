@@ -1,0 +1,151 @@
+/**
+ * The tiers divide the tests by what their verdict depends on (test/README.md). Patterns are below `test/`, and lack
+ * `.test.ts`. A file that is not named here is a quick test, unless it starts a node (selection.ts).
+ */
+
+/** Seeded and pure. Files in `together` take a few seconds, and share a process where groups.ts allows it. */
+export const searches: { readonly alone: readonly string[]; readonly together: readonly string[] } = {
+  alone: [
+    "actors/message-costs",
+    "deals/simulation",
+    "fuzz/targets",
+    "hopper/check/{conservation,forgery}",
+    "hopper/finance/{open-items,state}",
+    "hopper/run/{costs,hazards}",
+    "hopper/std/records",
+    "hopper/values/changed",
+    "liars/liars",
+    "liars/mutators/byzz-fuzz",
+    "sim/{beside-a-flood,hand-overs,hard-elections,honest-leaders,long-rounds,lost-results,markers,overload,partial-links,parts,runner,schedules,simulator,stalled-disks,worst-leader}",
+    "state-machine/total/{bounds,log-alone,prices,stored-prices}",
+  ],
+  together: [
+    "chaos/linearizability/check-linearizable",
+    "hopper/check/speed",
+    "hopper/run/{freeze,generated-code,generated-programs,hostile,laws,rows}",
+    "hopper/std/payments",
+    "hopper/values/bounds",
+    "ledger/{audit,prune}",
+    "ledger/faults/crash-images",
+    "liars/twins/twins",
+    "sim/{broken-links,idle,lying-sources,member-names,silent-nodes,slow-source}",
+    "state-machine/{consortium,contracts,large-state,many-modules}",
+    "state-machine/demo/ledger-laws",
+    "state-machine/total/outcomes",
+    "wire/tampering",
+  ],
+};
+
+/** The gate's only tests with real nodes. The list is closed, since each further file is a further chance to fail. */
+export const journeys: readonly string[] = ["journeys/{console,kill-cycles,package,readme-*,releases*}"];
+
+export const speed: readonly string[] = ["speed/*"];
+
+/** A change below one of the paths in `after` calls for the area's tests. */
+export type Area = { readonly files: readonly string[]; readonly after: readonly string[] };
+
+/** The system tier. A file belongs to the first area that names it. */
+export const areas: Readonly<Record<string, Area>> = {
+  // These repeat other tests under other conditions, and take long.
+  repeats: {
+    files: [
+      "cluster/ops/export/api-server",
+      "e2e/{bench-against-loads,bench-all}",
+      "hopper/run/flags",
+      "monitoring/healthy-long",
+      "package/npm-versions",
+      "pages/benchmarking",
+    ],
+    after: [],
+  },
+  simulator: {
+    files: ["liars/{canaries,old-backup}", "model/*", "mutants/*"],
+    after: ["consensus", "actors", "client", "wire", "test/sim"],
+  },
+  language: {
+    files: [
+      "cluster/application",
+      "e2e/{application*,contracts}",
+      "hopper/soundness/search",
+      "hopper/std/deletion",
+      "hopper/tools/editor",
+      "pages/help/{contracts,hopper}",
+    ],
+    after: ["hopper", "state-machine", "examples", "cli/hopper", "cli/contract"],
+  },
+  gateway: {
+    files: [
+      "books/*",
+      "chaos/http-flood",
+      "deals/{gateways,host-limits,mishaps,parts}",
+      "e2e/{gateway,payments,receipt-trust,receipts}",
+      "gateway/{callers,calls,commands,damaged-results,exports,https,keys,lagging,large-tables,listing,new-gateway}",
+      "gateway/{oidc,other-cluster,reads,shared-signer,tables,typed-calls,wishes}",
+      "gateway/console/{console,explorer,once,reasons}",
+      "history/history",
+      "kept-history/{gaps,generated,recovery}",
+      "pages/clients",
+      "sdk/ledger",
+    ],
+    after: ["gateway", "sdk", "deals", "client", "hopper/std", "cli/books", "cli/deal", "cli/gateway", "docs/clients"],
+  },
+  bench: {
+    files: [
+      "bench/{comparisons,cores,parts,peers,pictures,shaped}",
+      "e2e/bench-*",
+      "pages/experiment",
+      "pages/help/bench",
+      "processes/bench",
+    ],
+    after: ["bench"],
+  },
+  operations: {
+    files: [
+      "cli/repl",
+      "cluster/{outage,prometheus}",
+      "cluster/files/key-file",
+      "cluster/ops/export/{compose,kubernetes,systemd}",
+      "cluster/ops/launch/launcher",
+      "e2e/{authority,configuration,demo,founding,members,new-cluster,protected-keys,recovery,up}",
+      "monitoring/*",
+      "operator/*",
+      "pages/help/*",
+      "pages/operating-*",
+      "processes/{terminal,up-crashes}",
+    ],
+    after: ["cli", "cluster", "config", "ledger", "scripts", "docs/operating"],
+  },
+  nodes: {
+    files: [
+      "chaos/{abandoned-run,corruption,floods,link-proxy,repeats,scenario}",
+      "client/{job-ends,one-node,signing-threads}",
+      "cluster/replica/open-state",
+      "cluster/threads/clients-link",
+      "e2e/*",
+      "fuzz/listeners",
+      "ledger/faults/{disk-faults,power-cuts}",
+      "pools/{simd,verifier,wasm-build}",
+      "processes/{neighbours,second-start}",
+      "transport/{nngcat,tls}",
+    ],
+    after: ["consensus", "actors", "client", "wire", "ledger", "pools", "transport", "cluster", "config"],
+  },
+  releases: {
+    files: ["package/*", "together/{output,watch-run}", "upgrades/*"],
+    after: [
+      "wire",
+      "ledger",
+      "hopper",
+      "state-machine",
+      "scripts",
+      "examples",
+      "docs",
+      "README.md",
+      "package.json",
+      ".ci",
+    ],
+  },
+};
+
+/** The area of a file that starts a node, and that no list names. */
+export const defaultArea = "nodes";
