@@ -1,33 +1,51 @@
-/** `juno bench check`: fails if a ratio leaves its bounds, but never because the machine is slow. */
+/** `juno bench check`: fails if a ratio leaves its bounds, or in a checkout if a test of time or memory fails. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { stepsMax } from "../deals/limits.ts";
 import { boundsWith, judge, type Ratio, renderVerdicts } from "./check/judge.ts";
 import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
+import { runSpeedTests } from "./check/speed-tests.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
+import { isCheckout } from "./harness/installation.ts";
 import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
 import { readSetup, setupLine } from "./harness/setup.ts";
 import type { Measured } from "./report/run-file.ts";
 import { type Row, summarize } from "./report/series.ts";
 
-export type CheckFlags = Pick<CommonFlags, "runs" | "set" | "engine" | "seed" | "json" | "quick"> & {
+export type RatioFlags = Pick<CommonFlags, "runs" | "set" | "engine" | "seed" | "json" | "quick"> & {
   readonly bounds?: string;
   readonly commands?: number;
   readonly only?: readonly RatioGroupName[];
 };
 
+export type CheckFlags = Omit<RatioFlags, "only"> & { readonly only?: readonly (RatioGroupName | "tests")[] };
+
 const full = { runs: 5, commands: 5000, alone: 100, dealSteps: stepsMax, ms: 300, warmUps: 3, libraryNodes: 4 };
 const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, warmUps: 3, libraryNodes: 1 };
 
 /** The ratios as a run file, for `juno bench all`. */
-export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", headline: /./, measure, pictures: () => [] };
+export const checkBenchmark: Benchmark<RatioFlags> = { name: "check", headline: /./, measure, pictures: () => [] };
 
-export async function check(context: Context, flags: CheckFlags): Promise<void> {
+export async function check(context: Context, { only, ...flags }: CheckFlags): Promise<void> {
+  const hasTests = only?.includes("tests") ?? (isCheckout && !flags.quick);
+  if (hasTests && !isCheckout) {
+    fail(context, exitCodes.usage, "check: the package has no tests; run --only tests in a checkout");
+    return;
+  }
+  const groups = only?.filter((name) => name !== "tests");
+  const isComplete =
+    groups?.length === 0 || (await checkRatios(context, { ...flags, ...(groups && { only: groups }) }));
+  if (hasTests && isComplete) await runSpeedTests(context);
+}
+
+/** False if the flags are wrong, or if the run was interrupted. */
+async function checkRatios(context: Context, flags: RatioFlags): Promise<boolean> {
   const bounds = boundsWith(flags.bounds);
   if (!bounds.ok) {
     fail(context, exitCodes.usage, bounds.reason);
-    return;
+    return false;
   }
+  let isComplete = false;
   await openSession(context, checkBenchmark, flags, async (session) => {
     const setup = readSetup(session.engine, flags.seed);
     session.say(`${setupLine(setup)}; ${setup.placed}`);
@@ -38,12 +56,14 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
     stdout.write(flags.json ? `${JSON.stringify({ setup, set: session.set, verdicts })}\n` : renderVerdicts(verdicts));
     for (const error of errors) fail(context, exitCodes.failed, `check: ${error}`);
     if (!verdicts.every(({ kept }) => kept)) context.process.exitCode = exitCodes.failed;
+    isComplete = !session.signal.aborted;
     return true;
   });
+  return isComplete;
 }
 
 /** A group that fails becomes an error, and the others are still measured. */
-async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
+async function measure(flags: RatioFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const sizes = { ...base, runs: flags.runs ?? base.runs, commands: flags.commands ?? base.commands };
   const rows: Row[] = [];
@@ -71,12 +91,12 @@ async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
   return { settings: sizes, rows, samples: [], errors, notes: [] };
 }
 
-function reasonToSkip(name: RatioGroupName, { only, quick: isQuick }: CheckFlags): string | undefined {
+function reasonToSkip(name: RatioGroupName, { only, quick: isQuick }: RatioFlags): string | undefined {
   if (only === undefined && isQuick && !quickGroups.includes(name)) return "not in the quick form";
   return ratioGroups[name].obstacle?.();
 }
 
-function ratiosOf(rows: readonly Row[], flags: CheckFlags): Ratio[] {
+function ratiosOf(rows: readonly Row[], flags: RatioFlags): Ratio[] {
   const summary = summarize(rows);
   return (flags.only ?? ratioGroupNames).flatMap((group) =>
     ratioGroups[group].names.map((name): Ratio => {

@@ -54,23 +54,25 @@ const checkCommand = buildCommand<CheckFlags, [], Context>({
         placeholder: "file",
         optional: true,
       },
-      only: namesFlag("Only these groups of ratios", ratioGroupNames),
+      only: namesFlag("Only these groups of ratios, or the tests", [...ratioGroupNames, "tests"] as const),
       runs: commonFlags.runs,
       set: nodeFlags.set,
       commands: commandsFlag("5000, or 4000 with --quick"),
       engine: commonFlags.engine,
       seed: commonFlags.seed,
       json: { ...commonFlags.json, brief: "Print setup, ratios and bounds as JSON" },
-      quick: { ...commonFlags.quick, brief: "The form for CI: the steady ratios, in about a minute" },
+      quick: { ...commonFlags.quick, brief: "Only the steady ratios, in about a minute" },
     },
   },
   docs: {
     brief: "Compare ratios of one run with their bounds; exits with 1 if one is broken",
     customUsage: [
-      { input: "--quick", brief: "as CI does" },
+      { input: "--quick", brief: "the steady ratios" },
       { input: "--only library,queries", brief: "two groups" },
+      { input: "--only tests", brief: "a checkout's tests of time and memory" },
     ],
-    fullDescription: "Both sides of a ratio are measured in the same run, so a slow machine does not fail it.",
+    fullDescription:
+      "Both sides of a ratio are measured in the same run, so a slow machine does not fail it. In a checkout, the tests of time and memory follow, which need a quiet machine.",
   },
 });
 

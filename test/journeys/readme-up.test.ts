@@ -9,10 +9,11 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clientsEntries } from "../e2e/clients-entries.ts";
-import { clusterOf } from "../e2e/cluster-processes.ts";
+import { clusterOf, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 
 const all = [0, 1, 2, 3];
+const scale = patient.JUNO_CONSENSUS_TIMEOUT_SCALE;
 
 function probes(dir: string, nodes: readonly number[]): Promise<number[]> {
   return Promise.all(
@@ -27,7 +28,7 @@ test("nodes share processes, each does all its work, kill -9 loses nothing, and 
   const { path: dir, remove } = temporaryFolder();
   const juno = (...args: string[]) => runJunoHere([...args, "--dir", dir]);
   t.teardown(() => juno("down").then(remove));
-  const up = await juno("up", "--base-port", "0", "--processes", "2", "--detach");
+  const up = await juno("up", "--base-port", "0", "--processes", "2", "--timeout-scale", scale, "--detach");
   t.is(up.code, 0, up.stderr);
   t.deepEqual(await probes(dir, all), [200, 200, 200, 200]);
   t.regex(up.stderr, /2 processes: node0 and node1; node2 and node3\. Nodes of one process fail together/);
