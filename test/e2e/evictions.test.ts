@@ -88,9 +88,9 @@ testWith(
     const { layout, dispose } = await makeCluster(4);
     t.teardown(dispose);
     const at = (name: string): string => join(layout.dir, name);
-    const args = ["export", "k8s", "--dir", layout.dir, "--out"];
+    const args = ["export", "k8s", "--no-tls", "--dir", layout.dir, "--out"];
     execFileSync(process.execPath, [unpackReleased(commit, at("released")), ...args, at("old")], { stdio: "pipe" });
-    await runJunoHere([...args, at("new"), "--no-tls"]);
+    await runJunoHere([...args, at("new")]);
     const fixedParts = (out: string): unknown =>
       JSON.parse(readFileSync(at(`${out}/juno.json`), "utf8"), (key, value) => {
         if (key === "minAvailable" || key === "maxUnavailable") return undefined;

@@ -70,24 +70,26 @@ async function runMixed(t: ExecutionContext, released: string, rules: number): P
   t.true((await cluster.agreement()).commitIndex >= sent);
 }
 
-testWith(
-  lastRelease.commit,
-  `large batches go in parts in every layout, but never to a node of ${lastRelease.version}`,
-  async (t) => {
+for (const isLeaderOld of [false, true]) {
+  const leading = isLeaderOld ? lastRelease.version : "this version";
+  testWith(lastRelease.commit, `a leader of ${leading} sends parts to both versions, in every layout`, async (t) => {
     const cluster = await makeCluster(4, 2, 0, lastRelease.rules);
     t.teardown(() => cluster.dispose());
-    const patient = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
-    const layouts = ["single", "packed", "spread"];
-    for (const [node, layout] of layouts.entries()) cluster.start(node, { ...patient, JUNO_THREADS_LAYOUT: layout });
-    const leader = await cluster.leader();
     const oldEntry = unpackReleased(lastRelease.commit, join(cluster.layout.dir, "released"));
-    cluster.start(3, { ...patient, JUNO_THREADS_LAYOUT: "single" }, oldEntry);
+    const [first, last] = isLeaderOld ? [oldEntry, junoEntry] : [junoEntry, oldEntry];
+    const patient = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
+    for (const [node, layout] of ["single", "packed", "spread"].entries())
+      cluster.start(node, { ...patient, JUNO_THREADS_LAYOUT: layout }, first);
+    const leader = await cluster.leader();
+    cluster.start(3, { ...patient, JUNO_THREADS_LAYOUT: "single" }, last);
     await cluster.agreement();
     await using client = await connect(join(cluster.layout.dir, "client0/config.toml"));
     await client.sendAll(Array(6).fill(`ObserveAccounts${" ".repeat(50_000)}`));
     await cluster.agreement();
-    for (const node of [0, 1, 2].filter((other) => other !== leader))
-      t.true((await cluster.status(node)).counters.receiver["batches rebuilt"] > 0, layouts[node]);
-    t.deepEqual((await cluster.status(3)).rejects, {});
-  },
-);
+    for (const node of [0, 1, 2, 3].filter((other) => other !== leader)) {
+      const { counters, rejects } = await eventually("a status", () => cluster.status(node));
+      t.true(counters.receiver["batches rebuilt"] > 0, `node${node}`);
+      t.deepEqual(rejects, {});
+    }
+  });
+}

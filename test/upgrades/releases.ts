@@ -2,4 +2,4 @@
 export type Release = { readonly version: string; readonly commit: string; readonly rules: number };
 
 /** The one release that runs in a cluster with this version. */
-export const lastRelease: Release = { version: "0.13", commit: "84ed2996", rules: 6 };
+export const lastRelease: Release = { version: "0.14", commit: "c184cbba", rules: 7 };
