@@ -28,9 +28,7 @@ export function routesOf(state: State, role: Leader): Routes {
   const { validators, greetings, config } = state;
   const farBehind = behind(state, role);
   const reached = validators.filter((node) => node !== config.self && greetings.get(node) && !farBehind.includes(node));
-  const holders = reached.filter(
-    (node) => greetings.get(node)?.readsParts && !exchangesCertificates(state, node) && !willPass(role, node),
-  );
+  const holders = reached.filter((node) => !exchangesCertificates(state, node) && !willPass(role, node));
   const needed = partsNeeded(validators.length);
   if (holders.length < needed) return { holders: [], copies: reached.length };
   return { holders, copies: reached.length - holders.length + holders.length / needed };
@@ -42,9 +40,9 @@ export function isWorthCutting({ validators, config }: State, holders: readonly 
   return holders.length > 0 && holders.length * (bytes - partBytes) >= (config.savedBytesMin ?? savedBytesMin);
 }
 
-/** The peers to which this node may pass its parts. A node of version 0.13 would close the connection. */
+/** The peers to which this node may pass its parts: those that have greeted it, and are still connected. */
 export function readersOfParts({ greetings }: State): NodeId[] {
-  return [...greetings].filter(([, greeting]) => greeting?.readsParts).map(([node]) => node);
+  return [...greetings].filter(([, greeting]) => greeting !== undefined).map(([node]) => node);
 }
 
 /**

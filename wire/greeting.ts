@@ -6,7 +6,7 @@
  * It is a SYNC request that nodes of every version ignore: for the highest possible index, and a lock at the genesis.
  * The hash of that lock holds the id of the greeted node and, before it, one byte that says whether the dialer wants
  * hints (hints.ts). The byte before that is the number of validators from which on the dialer votes through the leader, or 0.
- * The byte before that one is 1: version 0.13 pings only peers that set it. The byte before it is 1 if the dialer reads parts.
+ * Byte 24 is 1, since version 0.14 sends parts only to peers that set it.
  */
 import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
 
@@ -14,7 +14,6 @@ import type { Body, Digest, LogIndex, NodeId, Term } from "./types.ts";
 export type Greeting = {
   /** The number of validators from which on it votes through the leader; 0 if it never does. */
   readonly throughLeaderFrom: number;
-  readonly readsParts: boolean;
 };
 
 const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
@@ -22,7 +21,6 @@ const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 export function greetingOf(node: NodeId, to: NodeId, wantsHints = false, throughLeaderFrom = 0): Body {
   const hash = new Uint8Array(32) as Digest;
   hash[24] = 1;
-  hash[25] = 1;
   hash[26] = throughLeaderFrom;
   hash[27] = wantsHints ? 1 : 0;
   new DataView(hash.buffer).setUint32(28, to);
@@ -44,5 +42,5 @@ export function asksForHints({ $case, value }: Body): boolean {
 
 export function greetingIn({ $case, value }: Body): Greeting {
   const hash = $case === "syncRequest" ? value.want?.hash : undefined;
-  return { throughLeaderFrom: hash?.[26] ?? 0, readsParts: hash?.[24] === 1 };
+  return { throughLeaderFrom: hash?.[26] ?? 0 };
 }

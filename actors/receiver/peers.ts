@@ -83,8 +83,7 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
   const peer = join(peers, connection, opened.signer as NodeId, greeted !== undefined);
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
   const greeting = greetingIn(opened.body);
-  const { throughLeaderFrom, readsParts } = peer.lastGreeting ?? {};
-  const hasChanged = greeting.throughLeaderFrom !== throughLeaderFrom || greeting.readsParts !== readsParts;
+  const hasChanged = greeting.throughLeaderFrom !== peer.lastGreeting?.throughLeaderFrom;
   // A dialer also opens a second connection just to test the network.
   if (peer.greeted && (peer.connections.size === 1 || hasChanged)) {
     peer.lastGreeting = greeting;

@@ -1,16 +1,10 @@
 /** Gets the sources of published modules, and the rules in force, from f+1 validators. */
 import type { ListedModule, ModuleListing } from "../../state-machine/module-listing.ts";
-import type { PublishedSource } from "../../state-machine/recheck.ts";
 import type { JunoClient } from "../client.ts";
 import type { QueryOptions } from "../queries.ts";
 import { showOutcome } from "../shown-outcome.ts";
 
 export type PublishedModules = Omit<ModuleListing, "next">;
-
-/** In a listing of one path, nodes of the previous version put a module's true hash and source into `exact`. */
-type Page = Omit<ModuleListing, "modules"> & {
-  readonly modules: readonly (ListedModule & { readonly exact?: Pick<PublishedSource, "hash" | "source"> })[];
-};
 
 /** Which modules are wanted. With `isCurrent`, the answer misses no publication that anyone has a result for. */
 export type ModulesQuestion = Pick<QueryOptions, "isCurrent"> & { readonly path?: string; readonly start?: number };
@@ -30,8 +24,8 @@ export async function publishedModules(
     const answer = await client.query(`juno/modules ${from}${path === undefined ? "" : ` ${path}`}`, options);
     const { ok, text } = showOutcome(answer.outcome);
     if (!ok) throw new Error(text);
-    const page: Page = JSON.parse(text);
-    modules.push(...page.modules.map(({ exact, ...module }) => ({ ...module, ...exact })));
+    const page: ModuleListing = JSON.parse(text);
+    modules.push(...page.modules);
     if (page.next === null) return { rules: page.rules, modules, ...(page.underWay && { underWay: page.underWay }) };
     from = page.next;
   }

@@ -19,7 +19,7 @@ export type Loaded = { readonly mailboxes: Readonly<Record<string, Queue>>; read
 
 export type Named = { readonly name: string; readonly share: number };
 
-/** Undefined if the node reports no load: it is starting, or runs an older version. */
+/** Undefined unless the node's actors run. */
 export function busiestThread({ load }: Loaded): Named | undefined {
   return highest(load?.threads ?? {});
 }

@@ -91,7 +91,7 @@ export type NodeStatus = {
   readonly threads?: Readonly<Record<string, number>>;
   /** Processor time of the same threads. Unlike `threads`, it leaves out waits for a core or the disk. */
   readonly threadsCpuMs?: Readonly<Record<string, number>>;
-  /** Absent during the start, and from nodes of 0.13. */
+  /** Absent unless its actors run. */
   readonly load?: Load;
   /** Histograms in seconds, by name: `lane_wait_duration`, `batch_wait_duration`, `commit_duration`, `log_sync_duration`, `apply_duration`. */
   readonly durations?: Readonly<Record<string, Durations>>;

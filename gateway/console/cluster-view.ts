@@ -1,5 +1,5 @@
 /** The nodes' data on the page, computed from the gateway's `/v1/cluster`. */
-import { type Loaded, mailboxShares } from "../../cluster/status/bottleneck.ts";
+import { type Load, type Loaded, mailboxShares } from "../../cluster/status/bottleneck.ts";
 import { canVote, isCatchingUp, type Position } from "../../cluster/status/position.ts";
 
 /** The part of a node's status that the page reads. */
@@ -12,7 +12,6 @@ export type NodeStatus = Position &
     readonly starting?: { readonly applied: number; readonly total: number };
     readonly left?: Left;
     readonly accused?: readonly number[];
-    readonly counters: Readonly<Record<string, Readonly<Record<string, number>>>>;
     readonly durations?: Readonly<Record<string, Durations>>;
   };
 
@@ -64,6 +63,8 @@ export type ClusterAnswer = {
   }[];
 };
 
+export type Work = Loaded & { readonly load: Load };
+
 export type NodeView = {
   readonly id: number;
   readonly name: string;
@@ -81,11 +82,11 @@ export type NodeView = {
   /** How full each queue is, from 0 to 1. */
   readonly queues: readonly { readonly name: string; readonly share: number }[];
   /** Undefined unless its actors run. */
-  readonly work: Loaded | undefined;
+  readonly work: Work | undefined;
   /** Changes when the node's process is another one. */
   readonly pid: number | undefined;
   readonly uptimeMs: number;
-  /** It holds evidence against a present validator, or is too old to say against whom. */
+  /** It holds evidence against a present validator. */
   readonly hasEvidence: boolean;
   readonly isCatchingUp: boolean;
   readonly commitTimes: Durations | undefined;
@@ -203,7 +204,7 @@ function nodeView(
       return { ...unknown, ...before, id, name, role: "busy", missedPolls: (before?.missedPolls ?? 0) + 1 };
     return { ...unknown, id, name, role: up ? "up" : "down" };
   }
-  const { role, starting, left, commitIndex, peers, pid, uptimeMs, accused, counters } = status;
+  const { role, starting, left, commitIndex, peers, mailboxes, load, pid, uptimeMs, accused = [] } = status;
   return {
     id,
     name,
@@ -215,11 +216,10 @@ function nodeView(
     behind: highest - commitIndex,
     peers: peers.map(({ id: peer, connected }) => ({ id: peer, connected })),
     queues: Object.entries(mailboxShares(status)).map(([queue, share]) => ({ name: queue, share })),
-    work: starting === undefined && left === undefined ? status : undefined,
+    work: load !== undefined && left === undefined ? { mailboxes, load } : undefined,
     pid,
     uptimeMs,
-    hasEvidence:
-      accused === undefined ? Boolean(counters.store?.evidence) : peers.some((peer) => accused.includes(peer.id)),
+    hasEvidence: peers.some((peer) => accused.includes(peer.id)),
     isCatchingUp: isCatchingUp(status),
     commitTimes: status.durations?.commit_duration,
   };

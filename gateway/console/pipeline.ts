@@ -1,16 +1,8 @@
 /** One node's actors in the order in which a command passes them, with the load and the queues of each. */
 import { type ComponentChild, h } from "preact";
 import { useState } from "preact/hooks";
-import {
-  busiestThread,
-  fullestMailbox,
-  type Loaded,
-  mailboxShares,
-  type Named,
-  namedShare,
-  percent,
-} from "../../cluster/status/bottleneck.ts";
-import type { ClusterView, NodeView } from "./cluster-view.ts";
+import { busiestThread, fullestMailbox, type Named, namedShare, percent } from "../../cluster/status/bottleneck.ts";
+import type { ClusterView, NodeView, Work } from "./cluster-view.ts";
 
 /** From this share on, a thread or a queue is close to its limit. */
 const highShare = 0.8;
@@ -46,7 +38,6 @@ function summaryOf({ name, role, work }: NodeView): string {
   if (work === undefined)
     return `${name} ${role === "down" || role === "busy" ? "does not answer" : "runs no commands now"}.`;
   const mailbox = `Fullest mailbox: ${namedShare(fullestMailbox(work))}.`;
-  if (work.load === undefined) return `${mailbox} Upgrade ${name} to see its load.`;
   const age =
     role === "busy"
       ? "Older figures, since the node is slow to answer."
@@ -55,11 +46,11 @@ function summaryOf({ name, role, work }: NodeView): string {
 }
 
 /** An actor's mailbox has the actor's name. The names of its further queues begin with it, as in "receiver lane votes". */
-function stages(work: Loaded): ComponentChild {
-  const queues = Object.entries(mailboxShares(work));
+function stages(work: Work): ComponentChild {
+  const queues = Object.entries(work.load.mailboxes);
   const actors = Map.groupBy(queues, ([name]) => name.split(" ", 1).join());
   const items = [...actors].map(([actor, own]) => {
-    const load = work.load?.actors[actor];
+    const load = work.load.actors[actor];
     return h(
       "li",
       { key: actor },
@@ -72,8 +63,7 @@ function stages(work: Loaded): ComponentChild {
   return h("ol", { class: "stages", "aria-label": "Actors" }, items);
 }
 
-function threads({ load }: Loaded): ComponentChild {
-  if (load === undefined) return null;
+function threads({ load }: Work): ComponentChild {
   const items = Object.entries(load.threads).map(([name, share]) =>
     h("li", { key: name }, gauge({ name, share }, `thread ${name} busy`)),
   );

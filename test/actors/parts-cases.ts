@@ -79,7 +79,7 @@ export const partsCases: Readonly<Record<string, () => void>> = {
       assert.deepEqual([appends(bench), passes(bench), bench.closes], [[10], [[2, 3]], []]);
     }
   },
-  "a peer that has not announced parts gets none": () => {
+  "a peer that has not greeted gets no part": () => {
     const bench = follower(true, [1, 3]);
     deliver(bench, leader, partsOf(appendAfter(10))[0]);
     assert.deepEqual(passes(bench), [[3]]);

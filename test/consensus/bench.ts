@@ -134,7 +134,7 @@ export function ping(term: number, node: number, claims: Claims = {}): Event {
 /** All other validators connect. */
 export function greetAll(state: State): State {
   for (const node of state.validators.filter((id) => id !== state.config.self))
-    step(state, { kind: "greeted", node, throughLeaderFrom: 0, readsParts: true });
+    step(state, { kind: "greeted", node, throughLeaderFrom: 0 });
   return state;
 }
 

@@ -43,8 +43,7 @@ test("a restarted node asks for a term early only if all validators have greeted
     const state = core(timers, { term: 1 as Term });
     if (hasLeader) step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
     ticks(state, 5);
-    for (const node of greeters)
-      step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom: 0, readsParts: true });
+    for (const node of greeters) step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom: 0 });
     while (state.tick < 100) if (messages(ticks(state, 1)).includes("TO(2) to everyone")) break;
     return state.tick;
   };

@@ -21,8 +21,8 @@ function proposeOne(state: State): readonly number[] | undefined {
   return holdersIn(step(state, { kind: "commands", entries: commands([lastIndex(state.tail) + 1]) }));
 }
 
-function greet(state: State, node: number, readsParts: boolean, throughLeaderFrom = 0): void {
-  step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom, readsParts });
+function greet(state: State, node: number, throughLeaderFrom: number): void {
+  step(state, { kind: "greeted", node: node as NodeId, throughLeaderFrom });
 }
 
 function nackOf({ term }: State, node: number): Event {
@@ -40,7 +40,7 @@ function complainTwice(state: State, node: number): readonly number[] | undefine
 
 /** A leader whose link has lately carried a megabyte of commands, in parts. */
 function carryingParts(): State {
-  const state = greetAll(leading({ ...cutsAll, batchBytesMax: 1024 * 1024 }));
+  const state = greetAll(leading({ ...cutsAll, batchBytesMax: 1024 * 1024, throughLeaderFrom: 1 }));
   proposeOne(state);
   advance(state.tail, lastIndex(state.tail));
   addCarried(state, 1_000_000);
@@ -103,17 +103,12 @@ export const routeCases: Readonly<Record<string, () => void>> = {
     assert.equal(proposeOne(greetAll(leading())), undefined);
     assert.deepEqual(proposeOne(greetAll(leading(cutsAll))), [1, 2, 3]);
   },
-  "a follower that has not announced parts gets none, and neither does anyone if more than f have not": () => {
-    const state = greetAll(leading(cutsAll));
-    greet(state, 2, false);
-    assert.deepEqual(proposeOne(state), [1, 3]);
-    greet(state, 3, false);
-    assert.equal(proposeOne(state), undefined);
-  },
-  "a follower that votes through the leader gets whole AEs": () => {
+  "a follower that votes through the leader gets whole AEs, and so do all if more than f vote that way": () => {
     const state = greetAll(leading({ ...cutsAll, throughLeaderFrom: 1 }));
-    greet(state, 3, true, 1);
+    greet(state, 3, 1);
     assert.deepEqual(proposeOne(state), [1, 2]);
+    greet(state, 2, 1);
+    assert.equal(proposeOne(state), undefined);
   },
   "a follower that cannot rebuild gets the next four batches whole, and then parts again": () => {
     const state = greetAll(leading(cutsAll));
@@ -135,16 +130,16 @@ export const routeCases: Readonly<Record<string, () => void>> = {
   },
   "the link window shrinks when the leader has to send more copies": () => {
     const state = carryingParts();
-    for (const node of [2, 3]) greet(state, node, false);
+    for (const node of [2, 3]) greet(state, node, 1);
     proposeOne(state);
     assert.equal(windowBytes(state), 500_000);
   },
   "a follower that keeps leaving and joining the holders does not wear the link window down": () => {
     const state = carryingParts();
-    for (const readsParts of [false, true, false, true, false, true]) {
-      greet(state, 2, readsParts);
+    for (const isHolder of [false, true, false, true, false, true]) {
+      greet(state, 2, isHolder ? 0 : 1);
       proposeOne(state);
-      assert.equal(windowBytes(state), readsParts ? 1_000_000 : 750_000);
+      assert.equal(windowBytes(state), isHolder ? 1_000_000 : 750_000);
     }
   },
 };

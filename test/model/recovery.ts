@@ -28,7 +28,7 @@ const ticksMax = 600;
 /** No move has sent this command. */
 const newCommand = entriesOf(commands.length, 0 as Term);
 
-const greetings = new Map(honest.map((node) => [node, { throughLeaderFrom: 0, readsParts: true }]));
+const greetings = new Map(honest.map((node) => [node, { throughLeaderFrom: 0 }]));
 
 type Node = { readonly core: State; readonly book: EvidenceBook; hasCommitted: boolean };
 type Run = { readonly nodes: readonly Node[]; readonly known: Known; readonly queue: (readonly [Node, Event])[] };

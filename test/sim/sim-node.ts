@@ -177,7 +177,7 @@ export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array
 
 function greetingOf({ throughLeader }: Surroundings, node: NodeId): Mailbox["consensus"] {
   const throughLeaderFrom = throughLeader?.includes(node) ? 1 : 0;
-  return { kind: "greeted", node, throughLeaderFrom, readsParts: true };
+  return { kind: "greeted", node, throughLeaderFrom };
 }
 
 /** A running node connects to a peer that has seen its connection close. */

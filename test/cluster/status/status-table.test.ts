@@ -31,7 +31,7 @@ const rows: readonly StatusRow[] = [
   { name: "node3" },
 ];
 
-test("the whole table, in which node1 is too old to report its load", (t) => {
+test("the whole table, in which node1 reports no load", (t) => {
   t.is(
     renderStatusTable(rows),
     `\

@@ -67,19 +67,6 @@ run("sends a flood, which draws the curve, and then a typed command", async (t) 
   t.regex(await page.getByText("Success at index").innerText(), /nodes \d and \d agree/);
 });
 
-run("shows the queues of a node that is too old to report its load", async (t) => {
-  await page.route("**/v1/cluster", async (route) => {
-    const answer = await (await route.fetch()).json();
-    for (const { status } of answer.nodes) delete status?.load;
-    await route.fulfill({ json: answer });
-  });
-  const panel = page.getByRole("region", { name: "Actors" });
-  await panel.getByText(/Upgrade node\d to see its load/).waitFor();
-  t.is(await panel.getByRole("meter", { name: "busy" }).count(), 0);
-  t.is(await panel.getByRole("meter", { name: "consensus waiting room queue" }).count(), 1);
-  await page.unrouteAll({ behavior: "wait" });
-});
-
 run("the commit index reaches that of a result, although the nodes' statuses are late", async (t) => {
   const [asked, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   t.teardown(() => released.resolve());
