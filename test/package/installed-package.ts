@@ -1,6 +1,6 @@
 /** The package as people install it: packed, and unpacked into an empty folder with the packages that it depends on, and no others. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -17,17 +17,35 @@ export type InstalledPackage = {
 
 export function installPackage(): InstalledPackage {
   const folder = mkdtempSync(join(tmpdir(), "juno-package-"));
-  const run = (command: string, args: readonly string[], cwd = checkout) =>
-    execFileSync(command, args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
+  const copy = join(folder, "checkout");
+  copyCheckout(copy);
+  const run = (command: string, args: readonly string[]) =>
+    execFileSync(command, args, { cwd: copy, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
   // Packing builds the package: what is tested is the sources as they are now.
   const packed = run("npm", ["pack", "--silent", "--pack-destination", folder]).trim().split("\n").at(-1) ?? "";
   const modules = join(folder, "node_modules");
   const own = join(modules, "juno-bft");
   mkdirSync(own, { recursive: true });
   run("tar", ["-xzf", join(folder, packed), "-C", own, "--strip-components=1"]);
+  rmSync(copy, { recursive: true });
   for (const name of dependencies()) linkPackage(folder, name);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   return { folder, own, remove: () => rmSync(folder, { recursive: true, force: true }) };
+}
+
+/** Packing deletes and writes dist/, while other tests may use it or pack too. So each test packs a copy of its own. */
+function copyCheckout(copy: string): void {
+  const { include } = JSON.parse(readFileSync(join(checkout, "tsconfig.json"), "utf8"));
+  const sources = [...include.filter((name: string) => name !== "test"), "docs", "examples"];
+  const files = readdirSync(checkout, { withFileTypes: true }).filter((entry) => entry.isFile());
+  // The bundler follows links, and refuses code from outside the checkout.
+  const bundled = [
+    ...dependencies(),
+    ...["eventsource-parser", "preact", "uplot"].map((name) => `node_modules/${name}`),
+  ];
+  for (const name of [...sources, ...files.map(({ name }) => name), ...bundled])
+    cpSync(join(checkout, name), join(copy, name), { recursive: true });
+  for (const tool of ["esbuild", "typescript", "@types/node"]) linkPackage(copy, `node_modules/${tool}`);
 }
 
 /** Installs one of the checkout's packages, such as `node_modules/zod`. */

@@ -9,4 +9,4 @@ oldest=$(sed -n 's/.*"node": ">=\([0-9.]*\)".*/\1.0/p' package.json)
 echo '{ "allowScripts": { "node": true } }' >"$work/package.json"
 npm install --silent --prefix "$work" "node@$oldest"
 "$work/node_modules/.bin/node" --version
-PACKAGE_NODE_BIN=$work/node_modules/.bin npx ava test/package/package.test.ts
+PACKAGE_NODE_BIN=$work/node_modules/.bin npx ava test/journeys/package.test.ts test/package/package.test.ts

@@ -1,61 +1,42 @@
 /**
  * The installed package, outside of the checkout, used as its pages say: from an empty folder to a shop and a receipt, and the console
- * behind nginx. All tests share one cluster.
+ * behind nginx. Most tests share one cluster. journeys/package.test.ts checks its files, Getting started and the README.
  */
 
 import { execFile } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { serialize } from "node:v8";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
-import { tooOldNode } from "../../client/node-version.ts";
 import { checkApplication } from "../../cluster/check-application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { startTestCluster, testClient } from "../client/test-cluster.ts";
-import { junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
-import { findProgram } from "../find-program.ts";
+import { mostlyIdle } from "../e2e/cluster-processes.ts";
+import { eventually } from "../eventually.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
-import { dismiss } from "../pages/reader.ts";
+import { untilGateway } from "../pages/reader.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, run, stopAll } from "./follow-page.ts";
 import { installPackage, linkPackage } from "./installed-package.ts";
+import { newcomer, packageEnv } from "./newcomer.ts";
 
 const execute = promisify(execFile);
-const withCurl = findProgram("curl") === undefined ? test.serial.skip : test.serial;
 const withBrowser = existsSync(executablePath) ? test.serial : test.serial.skip;
 const withNginx = hasNginx ? withBrowser : test.serial.skip;
 if (!existsSync(executablePath) || !hasNginx) console.log("parts of the package's test need chromium and nginx");
 
-const { folder, own, remove } = installPackage();
+const installed = installPackage();
+const { folder, own, remove } = installed;
 const [shopPort] = await freePorts(1, "127.0.0.1");
 const shop = `http://localhost:${shopPort}`;
 const config = join(folder, "shop/juno-data/gateway/config.toml");
-const { PATH, TMPDIR, TEST_OWNER } = process.env;
-const env = {
-  ...mostlyIdle,
-  // With this folder, the package runs on another version of Node than the test.
-  PATH: [process.env.PACKAGE_NODE_BIN, PATH].filter(Boolean).join(":"),
-  TMPDIR,
-  TEST_OWNER,
-  HOME: folder,
-  GATEWAY: "",
-  PORT: String(shopPort),
-};
+const env = { ...packageEnv(folder), GATEWAY: "", PORT: String(shopPort) };
 const reader: Reader = {
   folder,
   env,
@@ -70,9 +51,9 @@ const section = (heading: string, language = "console") =>
 const answers = (url: string) =>
   eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined);
 
-async function clusterIsUp(file = config) {
+async function clusterIsUp() {
   env.GATEWAY = await eventually("the gateway's address", async () =>
-    existsSync(file) ? /^listen = "(.*)"/m.exec(readFileSync(file, "utf8"))?.[1] : undefined,
+    existsSync(config) ? /^listen = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] : undefined,
   );
   await answers(`${env.GATEWAY}/readyz`);
 }
@@ -100,72 +81,6 @@ test.after.always(async () => {
   await browser?.close();
   await stopAll(reader);
   remove();
-});
-
-test.serial("is small, and has the pages, the wire's schema and the grammar", (t) => {
-  const sizes = readdirSync(own, { recursive: true, withFileTypes: true }).map((entry) =>
-    entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 0,
-  );
-  t.true(sizes.reduce((sum, size) => sum + size, 0) < 7_800_000);
-  for (const file of ["docs/guide.md", "wire/juno.proto", "hopper/tools/hopper.tmLanguage.json"])
-    t.true(existsSync(join(own, file)), file);
-});
-
-test.serial("has no dead link, no script, and the licences of what it bundles", (t) => {
-  const read = (file: string) => readFileSync(join(own, file), "utf8");
-  const links = readdirSync(own, { recursive: true, encoding: "utf8" })
-    .filter((file) => file.endsWith(".md"))
-    .flatMap((page) =>
-      [
-        ...read(page)
-          .replaceAll(/^```[\s\S]*?^```|`[^`\n]*`/gm, "")
-          .matchAll(/\]\(([^)#:\s]+)[)#]/g),
-      ].map(([, path = ""]) => join(dirname(page), path)),
-    );
-  t.true(links.some((path) => /^dist\/.*\.d\.ts$/.test(path)));
-  t.deepEqual(
-    links.filter((path) => !existsSync(join(own, path))),
-    [],
-  );
-  t.is(JSON.parse(read("package.json")).scripts, undefined);
-  for (const name of ["@bufbuild/protobuf", "eventsource-parser", "preact", "uplot"])
-    t.regex(read("dist/browser/console.js"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
-  for (const name of ["@noble/hashes", "@scure/base", "pino", "piscina"])
-    t.regex(read("dist/bundles/LICENSES.txt"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
-  t.regex(read("dist/browser/sdk.js"), /Copyright 2008 Google/);
-  for (const file of readdirSync(join(own, "dist/sdk")).filter((name) => name.endsWith(".d.ts")))
-    t.notRegex(read(`dist/sdk/${file}`), /[^`]\bCryptoKey/, "not global without the DOM library");
-});
-
-test.serial("keeps compiled code in its own folder, and runs where it cannot write there", async (t) => {
-  const version = async () => (await execute("node", [join(own, "dist/cli/juno.js"), "version"], { env })).stderr;
-  // Unlike a folder's mode, a file in the way also stops root.
-  writeFileSync(join(own, "node_modules"), "");
-  t.is(await version(), "");
-  rmSync(join(own, "node_modules"));
-  t.is(await version(), "");
-  t.true(readdirSync(join(own, "node_modules/.cache/compiled"), { recursive: true }).length > 5);
-});
-
-test.serial("names the lines of the source in stack traces", async (t) => {
-  const line = readFileSync("cli/cluster/version.ts", "utf8").split("stdout.write(")[0]?.split("\n").length;
-  const probe = "data:text/javascript,process.stdout.write = () => console.error(new Error().stack)";
-  for (const flags of [[], ["--enable-source-maps"]]) {
-    const args = [...flags, "--import", probe, join(own, "dist/cli/juno.js"), "version"];
-    t.regex((await execute("node", args, { env })).stderr, new RegExp(`juno-bft/cli/cluster/version.ts:${line}\\b`));
-  }
-});
-
-test.serial("has each export of the source, and leaves the stack traces of a program alone", async (t) => {
-  const modules = { "juno-bft": "client", "juno-bft/http": "sdk", "juno-bft/node": "cluster" };
-  for (const [name, source] of Object.entries(modules)) {
-    const program = `const format = Error.prepareStackTrace;
-console.log(Object.keys(await import("${name}")).join(), format === Error.prepareStackTrace);`;
-    const { stdout } = await execute("node", ["--input-type=module", "-e", program], { cwd: folder, env });
-    t.is(stdout, `${Object.keys(await import(`../../${source}/index.ts`))} true\n`);
-  }
-  const stdin = { contents: 'export * from "juno-bft/http";', resolveDir: folder };
-  await t.notThrowsAsync(build({ stdin, bundle: true, platform: "browser", format: "esm", write: false }));
 });
 
 test.serial("starts a shop from an empty folder", async (t) => {
@@ -220,7 +135,6 @@ for (const format of [undefined, "esm", "cjs"] as const) {
     const options = { genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, signingThreads: 1 };
     const contents = `import { connect } from "juno-bft";
 import { deserialize } from "node:v8";
-import { eventually } from "../eventually.ts";
 connect(deserialize(Buffer.from("${serialize(options).toString("base64")}", "base64"))).then(async (ledger) => {
   let results;
   do results = await ledger.sendAll(Array(1100).fill("ObserveAccounts"));
@@ -391,43 +305,8 @@ test.serial("ends at SIGTERM with exit code 0", async (t) => {
   t.is((await stopAll(reader)).at(-1), 0);
 });
 
-/** A reader in an empty folder with the package, who changes commands as the README says. */
-function newcomer(t: ExecutionContext, name: string): Reader {
-  const [empty, juno] = [join(folder, name), join(own, "dist/cli/juno.js")];
-  mkdirSync(empty);
-  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
-  const adapt = (command: string) =>
-    command
-      .replace("./scripts/juno.sh", "npx juno")
-      .replace("npx node", "node")
-      .replace("npx esbuild", `"${join(import.meta.dirname, "../../node_modules/.bin/esbuild")}"`)
-      .replace(" examples/", " node_modules/juno-bft/examples/")
-      .replace(/juno (up|recover)(?!.*--base-port)/, "$& --base-port 0")
-      .replace("npx juno", `node "${juno}"`)
-      .replace("localhost:10300", env.GATEWAY);
-  const person: Reader = { folder: empty, env: { ...env, GATEWAY: undefined }, running: [], adapt };
-  t.teardown(() => dismiss({ ...person, root: empty }));
-  return person;
-}
-
-withCurl("runs the commands of getting started (needs curl)", async (t) => {
-  const person = newcomer(t, "started");
-  // The other tests run the package's `up`. This is the checkout's, from its source.
-  const adapt = (command: string) => person.adapt(command).replace(/".*" up /, `"${junoEntry}" up `);
-  const isUp = () => clusterIsUp(join(person.folder, "juno-data/gateway/config.toml"));
-  await follow(t, { ...person, adapt }, blocksOf(join(own, "docs/getting-started.md"), "console"), isUp);
-  t.deepEqual(await stopAll(person), [0]);
-});
-
-test.serial("runs the README's contract", async (t) => {
-  const [person, page] = [newcomer(t, "readme"), join(own, "README.md")];
-  const [pay = ""] = blocksOf(page, "js");
-  writeFileSync(join(person.folder, "pay.mjs"), pay);
-  await follow(t, person, blocksOf(page, "console"));
-});
-
 test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
-  const accountant = newcomer(t, "accountant");
+  const accountant = newcomer(t, installed, "accountant");
   const [start = "", ...rest] = [
     "Start a cluster",
     "Import postings",
@@ -448,7 +327,7 @@ test.serial("keeps books from an empty folder to a verified receipt, and starts 
 });
 
 test.serial("runs its own state machine from an empty folder to a verified receipt", async (t) => {
-  const [author, page] = [newcomer(t, "store"), join(own, "docs/clients/state-machine.md")];
+  const [author, page] = [newcomer(t, installed, "store"), join(own, "docs/clients/state-machine.md")];
   const at = (file: string) => join(author.folder, file);
   const [counter = "", change = "", check = ""] = blocksOf(page, "js");
   writeFileSync(at("counter.mjs"), counter);
@@ -457,7 +336,7 @@ test.serial("runs its own state machine from an empty folder to a verified recei
   writeFileSync(at("check.mjs"), check);
   const next = `${readFileSync(join(own, "examples/key-value/store.mjs"))}\nexport const version = 2;`;
   for (const file of ["store.ts", "store2.mjs"]) writeFileSync(at(file), next);
-  await follow(t, author, blocksOf(page, "console"), () => clusterIsUp(at("juno-data/gateway/config.toml")));
+  await follow(t, author, blocksOf(page, "console"), () => untilGateway(author));
   t.is(readFileSync(at("next/application.mjs"), "utf8"), next);
 });
 
@@ -471,10 +350,3 @@ async function cachedFiles(url: string): Promise<string[]> {
     .filter(({ headers }) => headers.get("Cache-Control")?.includes("immutable"))
     .map(({ url }) => basename(url));
 }
-
-test("says in one line which Node.js it needs", (t) => {
-  t.is(tooOldNode("20.19.0"), "Juno needs Node.js 26 or newer; this is 20.19.0");
-  t.is(tooOldNode("25.9.0"), "Juno needs Node.js 26 or newer; this is 25.9.0");
-  t.is(tooOldNode("26.0.0"), undefined);
-  t.is(tooOldNode("100.0.0"), undefined);
-});

@@ -1,5 +1,5 @@
 /**
- * Follows the pages for clients and the later sections on books, with the shop's cluster. test/package/package.test.ts follows the
+ * Follows the pages for clients and the later sections on books, with the shop's cluster. The package's tests follow the
  * pages that begin with an empty folder.
  */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
