@@ -12,14 +12,13 @@ import { tooOldNode } from "../../client/node-version.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { waitMax } from "../../gateway/limits.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, junoEntry } from "../e2e/cluster-processes.ts";
+import { clusterOf, junoEntry, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
 import { blocksOf, follow, type Reader } from "../package/follow-page.ts";
 import { installPackage } from "../package/installed-package.ts";
 import { newcomer, packageEnv } from "../package/newcomer.ts";
 import { untilGateway } from "../pages/reader.ts";
-import { patient } from "../patient.ts";
 
 const execute = promisify(execFile);
 const installed = installPackage();

@@ -11,6 +11,7 @@ import { archivesIn } from "../../cluster/replica/log-copy.ts";
 import { checkProof, checkReceipt } from "../../sdk/index.ts";
 import { junoEntry } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
+import { settled } from "../gateway/settled.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import {
   ask,
@@ -27,7 +28,6 @@ import {
   pruning,
   receipts,
   recover,
-  settled,
   startGateway,
   startNode,
   stopGateway,

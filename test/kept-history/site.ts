@@ -24,6 +24,7 @@ import { clusterOf, mostlyIdle, type TestCluster } from "../e2e/cluster-processe
 import { moveArchives } from "../e2e/move-archives.ts";
 import { eventually } from "../eventually.ts";
 import { askAt, type Configured, startConfigured } from "../gateway/configured-gateway.ts";
+import { settled } from "../gateway/settled.ts";
 
 /** `genesis` is the file of the cluster that has committed it. */
 export type Posted = { readonly index: number; readonly ref: string; readonly day: string; readonly genesis: string };
@@ -86,19 +87,6 @@ export async function startGateway(site: Site): Promise<void> {
 export async function stopGateway(site: Site): Promise<void> {
   await site.gateway?.stop();
   site.gateway = undefined;
-}
-
-/** Waits for an answer that says more than "later". The gateway may restart meanwhile. */
-export function settled(url: string): ReturnType<typeof askAt> {
-  let last: unknown;
-  return eventually(
-    () => `${url}: ${last}`,
-    async () => {
-      const answer = await askAt(url).catch(() => undefined);
-      last = answer?.detail ?? answer?.text;
-      return answer?.status < 500 ? answer : undefined;
-    },
-  );
 }
 
 export function untilText(site: Site, path: string, pattern: RegExp): Promise<RegExpExecArray> {

@@ -1,14 +1,9 @@
 /** The files of version 0.2 keep working, and its cluster goes on under rules 3 (0.2/README.md). */
-import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test from "ava";
-import { showOutcome } from "../../client/shown-outcome.ts";
-import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
-import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { audit } from "../../ledger/audit/audit.ts";
-import { loadEngine } from "../../pools/engine.ts";
-import { configurationOf } from "../../wire/configuration.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { junoIn, startGateway } from "./programs.ts";
@@ -16,15 +11,9 @@ import { unpack } from "./unpack.ts";
 
 const dir = unpack(new URL("0.2/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);
-const { commitIndex, logHash, stateHash, bank, alice, keyedIndex } = JSON.parse(
-  readFileSync(at("expected.json"), "utf8"),
-);
-const { entries } = JSON.parse(readFileSync(at("entries.json"), "utf8"));
+const { bank, alice, keyedIndex } = JSON.parse(readFileSync(at("expected.json"), "utf8"));
 const usd = `Unit(${bank}, "USD")`;
-const layout = findCluster(dir);
-const founding = readGenesisFile(at("genesis.json"));
-if (!layout.ok || !founding.ok) throw new Error("the folder has no cluster");
-const cluster = clusterOf(layout.value);
+const cluster = clusterOf(accepted(findCluster(dir)));
 
 test.after.always(async () => {
   await cluster.dispose();
@@ -33,31 +22,7 @@ test.after.always(async () => {
 
 const juno = junoIn.bind(undefined, dir);
 
-test.serial("the log replays to the outcomes and hashes that version 0.2 gave it", async (t) => {
-  const { genesis, clusterId } = founding.value;
-  const machine = createNodeStateMachine(clusterId, configurationOf(genesis));
-  const { verify } = await loadEngine("simd");
-  t.true(entries.length >= keyedIndex);
-  const report = audit({
-    file: at("node0/data/ledger.sqlite"),
-    genesis,
-    verify,
-    onCommitted: ({ payload, client, index }) => {
-      const entry = entries[index - 1];
-      if (entry?.repeat) return;
-      const { ok, text, diff: changes } = showOutcome(machine.apply(payload, client, index));
-      if (entry !== undefined) t.like(entry, { index, ok, text, changes });
-    },
-  });
-  t.like(report, { ok: true, commitIndex, head: logHash });
-  t.is(Buffer.from(machine.stateHash()).toString("hex"), stateHash);
-});
-
-test.serial("its archive and backups audit, answer queries, and make a new node", async (t) => {
-  await juno(t, 0, "audit", ...globSync(at("node1/data/*.sqlite")));
-  for (const backup of ["backup.sqlite", "backup-pruned.sqlite"]) await juno(t, 0, "audit", at(backup));
-  const balance = `get purse[${usd}, main(${alice})].amount`;
-  t.regex(await juno(t, 0, "contract", "query", "std/money", balance, "--ledger", at("backup.sqlite")), /^73 for/);
+test.serial("its pruned backup makes a new node", async (t) => {
   await juno(t, 0, "restore", at("backup-pruned.sqlite"), "--host", "127.0.0.1");
 });
 

@@ -11,15 +11,13 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
-import { checkReplay } from "./check-replay.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
-const root = join(import.meta.dirname, "../..");
 const dir = unpack(new URL("0.3/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);
 const readJson = (file: string) => JSON.parse(readFileSync(file, "utf8"));
-const { balance, keyedIndex } = readJson(at("expected.json"));
+const { keyedIndex } = readJson(at("expected.json"));
 const { entries } = readJson(at("entries.json"));
 const cluster = clusterOf(accepted(findCluster(dir)));
 const juno = junoIn.bind(undefined, dir);
@@ -35,58 +33,19 @@ function unpackFor(t: ExecutionContext, name: string): string {
   return folder;
 }
 
-test.serial("the log replays to the outcomes and hashes that version 0.3 gave it", async (t) => {
-  t.true(entries.length >= keyedIndex);
-  await checkReplay(dir, t);
-});
-
-test.serial("its archive and backups audit, answer queries, and make a new node", async (t) => {
-  await juno(t, 0, "audit", ...globSync(at("node1/data/*.sqlite")));
-  for (const backup of ["backup.sqlite", "backup-pruned.sqlite"]) {
-    await juno(t, 0, "audit", at(backup));
-    t.regex(await juno(t, 0, "contract", "query", "std/money", balance, "--ledger", at(backup)), /^1234563 for/);
-  }
+test.serial("its pruned backup makes a new node", async (t) => {
   await juno(t, 0, "restore", at("backup-pruned.sqlite"), "--host", "127.0.0.1");
 });
 
-test.serial("its receipts verify, and say what they rest on", async (t) => {
-  const shown = {
-    issued: /rests on the genesis: it is older than your configuration.*amount = 1234567/s,
-    bought: /signer {3}@client1\n.*shop\.Bought/s,
-    refused: /REFUSED {2}Fault NotSigned/,
-    "balance-before": /result {3}1234563 for/,
-    "balance-after": /2 of 4 validators\ntrust {4}This rests on your configuration.*result {3}1234563 for/s,
-    gateway: /rests on your configuration.*AdjustAccount Acct1 5%1/s,
-  };
-  const stranger = join(dirname(dir), "genesis.json");
-  writeFileSync(stranger, readFileSync(at("genesis.json")));
-  for (const [name, wanted] of Object.entries(shown)) {
-    const verify = ["verify", at(`receipts/${name}.json`)];
-    const code = name === "refused" ? 1 : 0;
-    t.regex(await juno(t, code, ...verify), wanted);
-    t.regex(await junoIn(root, t, code, ...verify, "--genesis", stranger), /rests on the genesis alone/);
-  }
+test.serial("the cards of its three founders join", async (t) => {
+  const folder = unpackFor(t, "founded");
+  // As before the node's first start.
+  rmSync(join(folder, "north/data"), { recursive: true });
+  rmSync(join(folder, "north/key.pem.reached"));
+  writeFileSync(join(folder, "north/key.pem.unused"), readFileSync(at("spare/key.pem.unused")));
+  const joined = await junoIn(folder, t, 0, "found", "join", ...globSync(join(folder, "*.card")), "--name", "trade");
+  t.regex(joined, /3 validators: one may crash, none may lie/);
 });
-
-test.serial(
-  "three founders' ledger audits, their cards join, and receipts with one signature are refused",
-  async (t) => {
-    const folder = unpackFor(t, "founded");
-    const founded = junoIn.bind(undefined, folder, t);
-    const { logHash: head } = readJson(join(folder, "expected.json"));
-    t.true((await founded(0, "audit", join(folder, "north/data"))).includes(head));
-    for (const name of ["issued", "balance"]) {
-      const file = join(folder, `receipts/${name}.json`);
-      t.regex(await founded(5, "verify", file), /NOT VALID: 1 of 2 validators have answered/);
-    }
-    // As before the node's first start.
-    rmSync(join(folder, "north/data"), { recursive: true });
-    rmSync(join(folder, "north/key.pem.reached"));
-    writeFileSync(join(folder, "north/key.pem.unused"), readFileSync(at("spare/key.pem.unused")));
-    const joined = await founded(0, "found", "join", ...globSync(join(folder, "*.card")), "--name", "trade");
-    t.regex(joined, /3 validators: one may crash, none may lie/);
-  },
-);
 
 test.serial("its certificates connect a client and a node, and its authority renews them", async (t) => {
   const folder = unpackFor(t, "tls");

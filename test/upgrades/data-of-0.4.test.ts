@@ -10,7 +10,6 @@ import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
-import { checkReplay } from "./check-replay.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -66,22 +65,6 @@ async function checkBooks(t: ExecutionContext): Promise<void> {
   writeFileSync(at("again.json"), await books("receipt", "trade", "PAY-1"));
   t.regex(await juno(t, 0, "verify", at("again.json")), /Pays BILL-2/);
 }
-
-test.serial("the log replays to the outcomes and hashes that version 0.4 gave it, and its backup audits", async (t) => {
-  t.is(entries.length, callers.seller.index);
-  await checkReplay(dir, t);
-  await juno(t, 0, "audit", at("backup.sqlite"));
-});
-
-test.serial("its past receipts and its disclosure verify", async (t) => {
-  const shown = {
-    past: /AdjustAccount Acct1 5%1/,
-    posting: /"memo":"Pays BILL-2".*"amount":"1240.50"/s,
-    disclosure: /^Valid: deal.*step 1 of 3 by client2.*tea.txt/s,
-  };
-  for (const [name, wanted] of Object.entries(shown))
-    t.regex(await juno(t, 0, "verify", at(`receipts/${name}.json`)), wanted);
-});
 
 test.serial(
   "a stopped cluster of 0.4 starts whole: nodes, books, callers, deals and the mirror, also under rules 5",

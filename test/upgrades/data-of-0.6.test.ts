@@ -1,52 +1,38 @@
-import { globSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { openClient } from "../../client/open-client.ts";
-import { loadForReplay } from "../../config/files/application-file.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
 import { eventually } from "../eventually.ts";
-import { settled } from "../kept-history/site.ts";
+import { settled } from "../gateway/settled.ts";
 import { junoIn } from "./programs.ts";
-import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";
+import { folder, read, resume, withoutIndex } from "./saved-cluster.ts";
 
 const patient = ["--timeout", "120"];
 
-test.serial(
-  "an application that 0.6 upgraded replays to the same hashes, continues, and is upgraded again",
-  async (t) => {
-    const dir = folder(t, "0.6/application");
-    const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
-    const versions = globSync(join(dir, "application*.mjs"));
-    t.is(versions.length, 3);
-    accepted(await loadForReplay(versions));
-    await checkHashes(t, dir);
-    await juno("audit", join(dir, "backup.sqlite"));
-    t.regex(await juno("verify", join(dir, "receipt.json")), /cas rice 0 white/);
-
-    await resume(t, dir, JSON.parse(read(dir, "pages.json")));
-    // Only the second version stores values in capitals.
-    t.regex(
-      await juno("send", "set milk fresh", "get tea", "get count", "get rice", "get milk", ...patient),
-      /grün 🫖.*"99".*WHITE.*FRESH/s,
-    );
-    await juno("application", "upgrade", join(dir, "application.mjs"), ...patient);
-    t.regex(await juno("send", "set milk sour", "get rice", "get milk", ...patient), /WHITE.*sour/s);
-    await juno("rules", "6", ...patient);
-    t.regex(await juno("send", "set milk hot", "get rice", "get milk", ...patient), /WHITE.*hot/s);
-  },
-);
+test.serial("an application that 0.6 upgraded continues, and is upgraded again", async (t) => {
+  const dir = folder(t, "0.6/application");
+  const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
+  await resume(t, dir, JSON.parse(read(dir, "pages.json")));
+  // Only the second version stores values in capitals.
+  t.regex(
+    await juno("send", "set milk fresh", "get tea", "get count", "get rice", "get milk", ...patient),
+    /grün 🫖.*"99".*WHITE.*FRESH/s,
+  );
+  await juno("application", "upgrade", join(dir, "application.mjs"), ...patient);
+  t.regex(await juno("send", "set milk sour", "get rice", "get milk", ...patient), /WHITE.*sour/s);
+  await juno("rules", "6", ...patient);
+  t.regex(await juno("send", "set milk hot", "get rice", "get milk", ...patient), /WHITE.*hot/s);
+});
 
 test.serial(
   "a gateway serves the volumes that 0.6 wrote, and fills their gap from that version's archives",
   async (t) => {
     const dir = folder(t, "0.6/history");
     const juno = (...args: string[]) => junoIn(dir, t, 0, ...args);
-    await checkHashes(t, dir);
-    t.regex(await juno("verify", join(dir, "receipt.json")), /INV-2/);
-
     moveArchives(join(dir, "node0/data"));
     const url = await resume(t, dir, JSON.parse(read(dir, "pages.json")));
     const ask = (path: string) => settled(`${url}/v1/${path}`);

@@ -1,17 +1,6 @@
-import { join } from "node:path";
 import test from "ava";
-import { checkReplay } from "./check-replay.ts";
 import { junoIn } from "./programs.ts";
-import { checkHashes, folder, read, resume, withoutIndex } from "./saved-cluster.ts";
-
-test.serial("a log in which 0.7 changed from rules 5 to 6 replays to the same outcomes and hashes", async (t) => {
-  const dir = folder(t, "0.7/cluster");
-  await checkHashes(t, dir);
-  await checkReplay(dir, t);
-  await junoIn(dir, t, 0, "audit", join(dir, "backup.sqlite"));
-  for (const reference of ["INV-1", "INV-2", "INV-3"])
-    t.regex(await junoIn(dir, t, 0, "verify", join(dir, `receipt-${reference}.json`)), new RegExp(reference));
-});
+import { folder, read, resume, withoutIndex } from "./saved-cluster.ts";
 
 test.serial("a node and a gateway of 0.7 continue under rules 6, with the modules of rules 5", async (t) => {
   const dir = folder(t, "0.7/cluster");

@@ -3,13 +3,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { dirname, join } from "node:path";
 import type { ExecutionContext } from "ava";
-import { runJunoHere } from "../cli/juno-here.ts";
-import { junoEntry } from "../e2e/cluster-processes.ts";
+import { runJuno } from "../../cli/application.ts";
+import { runHere } from "../cli/juno-here.ts";
+import { junoEntry, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 
 /** Runs a verb for the cluster in `dir`, checks its exit code, and returns all that it printed. */
 export async function junoIn(dir: string, t: ExecutionContext, code: number, ...args: string[]): Promise<string> {
-  const ended = await runJunoHere([...args, "--dir", dir]);
+  const ended = await runHere(({ process }) =>
+    runJuno({ process: { ...process, env: { ...process.env, ...patient } } }, [...args, "--dir", dir]),
+  );
   t.is(ended.code, code, `${args.join(" ")}: ${ended.stdout}${ended.stderr}`);
   return ended.stdout + ended.stderr;
 }
@@ -21,7 +24,7 @@ export async function printed(
   [program = "", ...args]: readonly string[],
   wanted: RegExp,
 ): Promise<string> {
-  const child = spawn(program, args, { cwd: dirname(dir) });
+  const child = spawn(program, args, { cwd: dirname(dir), env: { ...process.env, ...patient } });
   const closed = once(child, "close");
   t.teardown(() => child.kill() && closed);
   let output = "";

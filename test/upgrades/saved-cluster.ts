@@ -11,7 +11,7 @@ import { loadEngine } from "../../pools/engine.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
-import { settled } from "../kept-history/site.ts";
+import { settled } from "../gateway/settled.ts";
 import { startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -43,14 +43,15 @@ export async function resume(
 ): Promise<string> {
   const cluster = clusterOf(accepted(findCluster(dir)));
   t.teardown(cluster.dispose);
-  cluster.start(0, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });
+  // A sole validator has no peer to give up on, and waits for one election timeout after a restart.
+  cluster.start(0, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_CONSENSUS_TIMEOUT_SCALE: "1", ...mostlyIdle });
   const [port] = await freePorts(1, "127.0.0.1");
   writeFileSync(
     join(dir, "gateway/config.toml"),
     read(dir, "gateway/config.toml").replace("127.0.0.1:0", `127.0.0.1:${port}`),
   );
   const url = await startGateway(dir, t);
-  await eventually(url, async () => (await fetch(`${url}/readyz`)).ok || undefined);
+  await eventually(url, async () => (await fetch(`${url}/readyz`)).ok);
   for (const { entries } of pages) {
     const page = await settled(`${url}/v1/entries?from=${entries[0]?.index}&limit=${entries.length}&text=1&typed=1`);
     t.like(page.entries, entries);
