@@ -7,7 +7,8 @@ import type { DialerConfig } from "../../transport/dialer-connections.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import { type Listener, type ListenerConfig, listen } from "../../transport/listener.ts";
 import { eventually } from "../eventually.ts";
-import { address, framed, ipv6Urls, limits, temporaryFolder, text } from "./setting.ts";
+import { ownClock, steadyClock } from "../own-clock.ts";
+import { address, framed, ipv6Urls, limits, rawPeer, temporaryFolder, text } from "./setting.ts";
 
 /** Longer than a test may take. */
 const neverMs = 3_600_000;
@@ -48,7 +49,8 @@ async function rawServer(t: ExecutionContext, onSocket: (socket: Socket, count: 
 
 const send = (dialer: Dialer, ...texts: string[]) => texts.map((one) => dialer.send(Buffer.from(one)));
 
-test("a link whose check fails is closed for its user, once, and opened when the peer is back", async (t) => {
+test.serial("a link whose check fails is closed for its user, once, and opened when the peer is back", async (t) => {
+  steadyClock(t);
   let isAway = false;
   const at = await rawServer(t, (socket) => (isAway ? socket.destroy() : socket.write(encodeHello("pull"))));
   const events: string[] = [];
@@ -63,7 +65,8 @@ test("a link whose check fails is closed for its user, once, and opened when the
   t.deepEqual(events, ["open", "close", "open"]);
 });
 
-test("frames given before the peer is there go out in order when it comes", async (t) => {
+test.serial("frames given before the peer is there go out in order when it comes", async (t) => {
+  steadyClock(t);
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at);
   t.deepEqual(send(dialer, "one", "two", "three"), [true, true, true]);
@@ -76,7 +79,8 @@ test("frames given before the peer is there go out in order when it comes", asyn
   t.like(dialer.stats(), { connected: true, queuedFrames: 0, queuedBytes: 0, sent: 3, dropped: 0, reconnects: 0 });
 });
 
-test("a greeting is the first frame on each connection, before all that waits", async (t) => {
+test.serial("a greeting is the first frame on each connection, before all that waits", async (t) => {
+  steadyClock(t);
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at, { greeting: Buffer.from("hello") });
   send(dialer, "one");
@@ -97,7 +101,8 @@ test("a greeting is the first frame on each connection, before all that waits", 
   t.like(dialer.stats(), { sent: 2, queuedFrames: 0 });
 });
 
-test("a full queue drops the oldest frames and counts them", async (t) => {
+test.serial("a full queue drops the oldest frames and counts them", async (t) => {
+  steadyClock(t);
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at, { limits: { ...limits, queueFramesMax: 4 } });
   t.true(send(dialer, "0", "1", "2", "3", "4", "5", "6", "7", "8", "9").every((taken) => taken));
@@ -107,7 +112,8 @@ test("a full queue drops the oldest frames and counts them", async (t) => {
   t.deepEqual(frames, ["6", "7", "8", "9"]);
 });
 
-test("a peer that restarts is found again, over tcp and ipc, and gets what was sent meanwhile", async (t) => {
+test.serial("a peer that restarts is found again, over tcp and ipc, and gets what was sent meanwhile", async (t) => {
+  steadyClock(t);
   for (const url of ["tcp://127.0.0.1:0", `ipc://${temporaryFolder(t)}/n.sock`]) {
     const events: string[] = [];
     const first = await pull(t, address(url));
@@ -126,33 +132,39 @@ test("a peer that restarts is found again, over tcp and ipc, and gets what was s
   }
 });
 
-test("the waits between tries grow while a peer takes connections and drops them", async (t) => {
+test.serial("the waits between tries grow while a peer takes connections and drops them", async (t) => {
+  const clock = steadyClock(t);
   const times: number[] = [];
   const at = await rawServer(t, (socket) => {
-    times.push(performance.now());
+    times.push(clock.elapsedMs());
     socket.destroy();
   });
   const dialer = link(t, at, { backoffMs: { min: 40, max: 160 } });
   await eventually("six tries were made", () => times.length >= 6);
   const waits = times.slice(1).map((time, index) => time - (times[index] ?? 0));
   for (const [index, whole] of [40, 80, 160, 160, 160].entries()) {
-    // One millisecond for timers that round down; there is no bound above on a busy machine.
-    t.true((waits[index] ?? 0) >= whole / 2 - 1, `wait ${index} took ${waits[index]} ms`);
+    t.true((waits[index] ?? 0) >= whole / 2, `wait ${index} took ${waits[index]} ms`);
   }
   t.true(dialer.stats().failedDials >= 5);
 });
 
-test("a peer that takes the connection but says nothing is given up after handshakeMs", async (t) => {
-  let tries = 0;
-  const at = await rawServer(t, () => {
-    tries++;
-  });
+test.serial("a peer that takes the connection but says nothing is given up after handshakeMs", async (t) => {
+  const clock = ownClock(t);
+  let hellos = 0;
+  const at = await rawServer(t, (socket) => socket.once("data", () => hellos++));
   const dialer = link(t, at, { limits: { ...limits, handshakeMs: 100 } });
-  await eventually("it tried again", () => tries >= 2);
+  await eventually("the first hello", () => hellos === 1);
+  await clock.advance(99);
+  t.is(dialer.stats().failedDials, 0);
+  await clock.advance(1);
+  await eventually("it has given up", () => dialer.stats().failedDials === 1);
   t.is(dialer.stats().lastFailure, "handshakeTimeout");
+  await clock.advance(backoffMs.max);
+  await eventually("it tried again", () => hellos === 2);
 });
 
-test("a peer of the wrong protocol gets no frame", async (t) => {
+test.serial("a peer of the wrong protocol gets no frame", async (t) => {
+  ownClock(t);
   let bytes = 0;
   const at = await rawServer(t, (socket) => {
     socket.on("data", (chunk) => {
@@ -160,14 +172,15 @@ test("a peer of the wrong protocol gets no frame", async (t) => {
     });
     socket.write(encodeHello("pair0"));
   });
-  const dialer = link(t, at, { backoffMs: { min: 5000, max: 5000 } });
+  const dialer = link(t, at);
   send(dialer, "secret");
   await eventually("it is refused", () => dialer.stats().lastFailure === "wrongProtocol");
   t.true(bytes <= 8);
   t.is(dialer.stats().queuedFrames, 1);
 });
 
-test("a frame cut off by a broken connection starts afresh on the next one", async (t) => {
+test.serial("a frame cut off by a broken connection starts afresh on the next one", async (t) => {
+  steadyClock(t);
   // A frame that fits into the kernel's buffers counts as sent. Linux lets them grow to 4 MiB for sending and 32 MiB for receiving.
   const large = Buffer.alloc(48_000_000, "L");
   const again: Buffer[] = [];
@@ -190,7 +203,8 @@ test("a frame cut off by a broken connection starts afresh on the next one", asy
   t.like(dialer.stats(), { reconnects: 1, sent: 2, dropped: 0 });
 });
 
-test("a peer that reads nothing costs no more than the queue, the oldest waiting frames give way", async (t) => {
+test.serial("a peer that reads nothing costs no more than the queue, the oldest waiting frames give way", async (t) => {
+  steadyClock(t);
   const at = await rawServer(t, (socket) => {
     socket.pause();
     socket.write(encodeHello("pull"));
@@ -211,7 +225,8 @@ test("a peer that reads nothing costs no more than the queue, the oldest waiting
   t.is(sent + dropped + queuedFrames, given);
 });
 
-test("a thousand small frames of one turn go out in few writes", async (t) => {
+test.serial("a thousand small frames of one turn go out in few writes", async (t) => {
+  steadyClock(t);
   const chunks: number[] = [];
   const at = await rawServer(t, (socket) => {
     socket.write(encodeHello("pull"));
@@ -224,7 +239,8 @@ test("a thousand small frames of one turn go out in few writes", async (t) => {
   t.true(chunks.length <= 4, `${chunks.length} reads`);
 });
 
-test("pair0 carries frames both ways, also between our two ends over every plain transport", async (t) => {
+test.serial("pair0 carries frames both ways, also between our two ends over every plain transport", async (t) => {
+  steadyClock(t);
   for (const url of ["tcp://127.0.0.1:0", ...ipv6Urls, `ipc://${temporaryFolder(t)}/n.sock`]) {
     const listener = await listen({
       address: address(url),
@@ -242,7 +258,8 @@ test("pair0 carries frames both ways, also between our two ends over every plain
   }
 });
 
-test("a dialer cuts off a peer that answers with too large a frame", async (t) => {
+test.serial("a dialer cuts off a peer that answers with too large a frame", async (t) => {
+  steadyClock(t);
   const reasons: CloseReason[] = [];
   const at = await rawServer(t, (socket) => {
     socket.write(Buffer.concat([encodeHello("pair0"), Buffer.alloc(8, 1)]));
@@ -252,14 +269,16 @@ test("a dialer cuts off a peer that answers with too large a frame", async (t) =
   t.is(reasons[0], "frameTooLarge");
 });
 
-test("with idleCheckMs, a link is checked although it carries nothing", async (t) => {
+test.serial("with idleCheckMs, a link is checked although it carries nothing", async (t) => {
+  steadyClock(t);
   const { listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address, { checkMs: 10, idleCheckMs: 20 });
   await eventually("two checks were made", () => listener.stats().accepted >= 3);
   t.like(dialer.stats(), { connected: true, sent: 0, reconnects: 0, failedDials: 0 });
 });
 
-test("second connections show that a silent peer can be reached, and cost a good link nothing", async (t) => {
+test.serial("second connections show that a silent peer can be reached, and cost a good link nothing", async (t) => {
+  steadyClock(t);
   const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address, { checkMs: 10 });
   await eventually("two checks were made", () => {
@@ -271,44 +290,54 @@ test("second connections show that a silent peer can be reached, and cost a good
   await eventually("all came", () => frames.length === sent + queuedFrames);
 });
 
-test("a peer that sends frames is not checked", async (t) => {
-  const checkMs = 3_000;
-  const listener = await listen({
-    address: address("tcp://127.0.0.1:0"),
-    protocol: "pair0",
-    limits,
-    onFrame: (connection, frame) => connection.send(frame),
-  });
-  t.teardown(() => listener.close());
-  const dialer = link(t, listener.address, { protocol: "pair0", checkMs });
-  await eventually("it is connected", () => dialer.stats().connected);
-  const until = performance.now() + 1.2 * checkMs;
-  await eventually("a check would have been made", () => {
-    send(dialer, "on");
-    return performance.now() > until;
-  });
-  t.is(listener.stats().accepted, 1);
-});
-
-test.serial("an answer that waits in the socket while this thread is busy prevents the check", async (t) => {
-  const checkMs = 1_000;
+/** A link to a listener that answers each frame, and then calls `onAnswered`. */
+async function echoedLink(t: ExecutionContext, checkMs: number, onAnswered: () => void = () => undefined) {
   const onFrame = (connection: Connection, frame: Uint8Array): void => {
     connection.send(frame);
-    // After the answer is written, and before the next turn reads it.
-    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, checkMs + 50));
+    onAnswered();
   };
   const listener = await listen({ address: address("tcp://127.0.0.1:0"), protocol: "pair0", limits, onFrame });
   t.teardown(() => listener.close());
-  const answered = Promise.withResolvers();
-  const dialer = link(t, listener.address, { protocol: "pair0", checkMs, onFrame: answered.resolve });
+  let answers = 0;
+  const dialer = link(t, listener.address, { protocol: "pair0", checkMs, onFrame: () => answers++ });
   await eventually("it is connected", () => dialer.stats().connected);
-  send(dialer, "one");
-  await answered.promise;
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  t.is(listener.stats().accepted, 1);
+  /** The listener accepts connections in their order, so a marker comes after those that the dialer has begun. */
+  const checkCount = async (): Promise<number> => {
+    const marker = await rawPeer(t, listener.address);
+    await eventually("the marker is accepted", () => marker.received().length > 0);
+    return listener.stats().accepted - 2;
+  };
+  return { dialer, answers: () => answers, checkCount };
+}
+
+test.serial("a peer that sends frames is not checked", async (t) => {
+  const clock = ownClock(t);
+  const checkMs = 100;
+  const { dialer, answers, checkCount } = await echoedLink(t, checkMs);
+  for (let count = 1; count <= 6; count++) {
+    send(dialer, "on");
+    await eventually("the answer", () => answers() === count);
+    await clock.advance(checkMs / 2);
+  }
+  t.is(await checkCount(), 0);
 });
 
-test("a peer that restarts just after an answer is found again at once", async (t) => {
+test.serial("an answer that waits in the socket while this thread is busy prevents the check", async (t) => {
+  const clock = ownClock(t);
+  const checkMs = 1_000;
+  // After the answer is written, and before the next turn reads it.
+  const standStill = (): void => void setImmediate(() => clock.jump(checkMs + 50));
+  const { dialer, answers, checkCount } = await echoedLink(t, checkMs, standStill);
+  send(dialer, "one");
+  // The dialer begins to wait for the answer.
+  clock.jump(1);
+  await eventually("the answer", () => answers() === 1);
+  await clock.advance(1);
+  t.is(await checkCount(), 0);
+});
+
+test.serial("a peer that restarts just after an answer is found again at once", async (t) => {
+  steadyClock(t);
   const connections: Connection[] = [];
   const listener = await listen({
     address: address("tcp://127.0.0.1:0"),
@@ -329,7 +358,8 @@ test("a peer that restarts just after an answer is found again at once", async (
   t.deepEqual(answers, ["one"]);
 });
 
-test("a link follows its peer to another address, though the old one still takes what is sent", async (t) => {
+test.serial("a link follows its peer to another address, though the old one still takes what is sent", async (t) => {
+  steadyClock(t);
   const before = await pull(t, address("tcp://127.0.0.1:0"));
   const { address: at } = before.listener;
   if (at.scheme !== "tcp") throw new Error("no port");
@@ -349,7 +379,8 @@ test("a link follows its peer to another address, though the old one still takes
   t.is(dialer.stats().reconnects, 1);
 });
 
-test("close waits for queued frames", async (t) => {
+test.serial("close waits for queued frames", async (t) => {
+  steadyClock(t);
   const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
   const dialer = link(t, listener.address);
   for (let count = 0; count < 50; count++) dialer.send(Buffer.alloc(100_000));
@@ -359,17 +390,22 @@ test("close waits for queued frames", async (t) => {
   t.deepEqual(send(dialer, "late"), [false]);
 });
 
-test("close waits for an absent peer that comes in time, and no longer than allowed", async (t) => {
+test.serial("close waits for an absent peer that comes in time, and no longer than allowed", async (t) => {
+  const clock = ownClock(t);
   const folder = temporaryFolder(t);
-  const [late, never] = [address(`ipc://${folder}/late.sock`), address(`ipc://${folder}/never.sock`)];
-  const dialers = [link(t, late), link(t, never)] as const;
+  const late = address(`ipc://${folder}/late.sock`);
+  const dialers = [link(t, late), link(t, address(`ipc://${folder}/never.sock`))] as const;
   for (const dialer of dialers) send(dialer, "kept");
-  const start = performance.now();
-  const closing = [dialers[0].close(neverMs), dialers[1].close(200)];
+  const drained = dialers[0].close(neverMs);
+  let hasGivenUp = false;
+  void dialers[1].close(200).then(() => (hasGivenUp = true));
+  await clock.advance(100);
   const { frames } = await pull(t, late);
-  await Promise.all(closing);
-  const took = performance.now() - start;
-  t.true(took >= 199, `took ${took} ms`);
+  await clock.advance(99);
+  t.false(hasGivenUp);
+  await clock.advance(1);
+  await eventually("one has given up", () => hasGivenUp);
+  await drained;
   await eventually("the frame came", () => frames.length === 1);
   t.is(dialers[1].stats().queuedFrames, 1);
 });
@@ -379,28 +415,33 @@ test("an address that can never be dialed is refused at once, with the remedy", 
   t.throws(() => link(t, address(`ipc:///${"x".repeat(200)}`)), { message: /longer than \d+ bytes; choose/ });
 });
 
-test("while nobody answers, the other address is tried in turn, and the link stays where it was answered", async (t) => {
-  const folder = temporaryFolder(t);
-  const [old, now] = [address(`ipc://${folder}/old.sock`), address(`ipc://${folder}/new.sock`)];
-  let elsewhere: Address | undefined;
-  const dialer = link(t, old, { otherwise: () => elsewhere, checkMs: 30 });
-  send(dialer, "one");
-  await eventually("some tries failed", () => dialer.stats().failedDials >= 2);
-  const { frames, listener } = await pull(t, now);
-  elsewhere = now;
-  await eventually("it came", () => frames.length === 1);
-  for (let i = 0; i < 4; i++) {
-    send(dialer, "more");
-    await new Promise((resolve) => setTimeout(resolve, 40));
-  }
-  t.like(dialer.stats(), { connected: true, reconnects: 0 });
-  await listener.close();
-  const moved = await pull(t, old);
-  send(dialer, "two");
-  await eventually("it came at the first address", () => moved.frames.length > 0);
-});
+test.serial(
+  "while nobody answers, the other address is tried in turn, and the link stays where it was answered",
+  async (t) => {
+    const clock = steadyClock(t);
+    const folder = temporaryFolder(t);
+    const [old, now] = [address(`ipc://${folder}/old.sock`), address(`ipc://${folder}/new.sock`)];
+    let elsewhere: Address | undefined;
+    const dialer = link(t, old, { otherwise: () => elsewhere, checkMs: 30 });
+    send(dialer, "one");
+    await eventually("some tries failed", () => dialer.stats().failedDials >= 2);
+    const { frames, listener } = await pull(t, now);
+    elsewhere = now;
+    await eventually("it came", () => frames.length === 1);
+    for (let i = 0; i < 4; i++) {
+      send(dialer, "more");
+      await clock.after(40);
+    }
+    t.like(dialer.stats(), { connected: true, reconnects: 0 });
+    await listener.close();
+    const moved = await pull(t, old);
+    send(dialer, "two");
+    await eventually("it came at the first address", () => moved.frames.length > 0);
+  },
+);
 
-test("attempts that find no listener are reported, and those that a listener drops are not", async (t) => {
+test.serial("attempts that find no listener are reported, and those that a listener drops are not", async (t) => {
+  steadyClock(t);
   const refusals = { missing: 0, dropping: 0 };
   link(t, address(`ipc://${temporaryFolder(t)}/none.sock`), { onRefused: () => refusals.missing++ });
   const dropped = link(t, await rawServer(t, (socket) => socket.destroy()), { onRefused: () => refusals.dropping++ });

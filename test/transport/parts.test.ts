@@ -10,6 +10,7 @@ import { backoffWaitMs } from "../../transport/backoff.ts";
 import { ipcPathBytesMax, pathTooLong } from "../../transport/ipc-path.ts";
 import { createLookup } from "../../transport/lookup.ts";
 import { socketPath } from "../../transport/socket-path.ts";
+import { ownClock } from "../own-clock.ts";
 import { temporaryFolder } from "./setting.ts";
 
 const backoff = { min: 40, max: 200 };
@@ -33,8 +34,9 @@ test("after close nothing keeps the process alive, with peers present, absent, s
     import { connect } from "node:net";
     import { dial } from ${part("dialer")};
     import { listen } from ${part("listener")};
-    const limits = { connectionsMax: 9, handshakeMs: 60_000, frameMs: 60_000, frameBytesMax: 1000, queueBytesMax: 1e6, queueFramesMax: 100 };
-    const backoffMs = { min: 30_000, max: 60_000 };
+    const neverMs = 3_600_000;
+    const limits = { connectionsMax: 9, handshakeMs: neverMs, frameMs: neverMs, frameBytesMax: 1000, queueBytesMax: 1e6, queueFramesMax: 100 };
+    const backoffMs = { min: neverMs, max: neverMs };
     const base = { protocol: "pair0", limits, backoffMs };
     const heard = Promise.withResolvers();
     const listener = await listen({ ...base, address: { scheme: "tcp", host: "127.0.0.1", port: 0 }, onFrame: (connection) => {
@@ -52,7 +54,7 @@ test("after close nothing keeps the process alive, with peers present, absent, s
     const other = await listen({ ...base, address: { scheme: "tcp", host: "127.0.0.1", port: 0 }, onFrame: () => undefined });
     const drained = dial({ ...base, address: other.address });
     drained.send(Buffer.from("d"));
-    await drained.close(60_000);
+    await drained.close(neverMs);
     await other.close();
     await Promise.all([present.close(100), absent.close(100), listener.close()]);
     if (!silent.closed) await new Promise((resolve) => silent.once("close", resolve));
@@ -63,42 +65,45 @@ test("after close nothing keeps the process alive, with peers present, absent, s
     cwd: fileURLToPath(new URL(".", import.meta.url)),
     stdio: ["ignore", "pipe", "pipe"],
   });
-  const timer = setTimeout(() => child.kill("SIGKILL"), 15_000);
+  t.teardown(() => child.kill("SIGKILL"));
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk));
   const code = await new Promise((resolve) => child.once("close", resolve));
-  clearTimeout(timer);
   t.is(output, "nothing\n");
   t.is(code, 0);
 });
 
 type Done = (error: Error | null, addresses: LookupAddress[]) => void;
 
-test("a name is looked up each time, and its last known addresses serve while no name server answers", async (t) => {
-  const asked: Done[] = [];
-  const lookup = createLookup((_, done) => asked.push(done));
-  const find = () =>
-    new Promise<string>((resolve) => {
-      lookup("node1", { all: true }, (error, found) => resolve(error?.message ?? JSON.stringify(found)));
-    });
-  const at = (address: string): LookupAddress[] => [{ address, family: 4 }];
+test.serial(
+  "a name is looked up each time, and its last known addresses serve while no name server answers",
+  async (t) => {
+    const clock = ownClock(t);
+    const asked: Done[] = [];
+    const lookup = createLookup((_, done) => asked.push(done));
+    const find = () =>
+      new Promise<string>((resolve) => {
+        lookup("node1", { all: true }, (error, found) => resolve(error?.message ?? JSON.stringify(found)));
+      });
+    const at = (address: string): LookupAddress[] => [{ address, family: 4 }];
 
-  const first = find();
-  asked[0]?.(null, at("10.0.0.1"));
-  t.is(await first, JSON.stringify(at("10.0.0.1")));
+    const first = find();
+    asked[0]?.(null, at("10.0.0.1"));
+    t.is(await first, JSON.stringify(at("10.0.0.1")));
 
-  t.is(await find(), JSON.stringify(at("10.0.0.1")), "no answer yet");
-  t.is(await find(), JSON.stringify(at("10.0.0.1")));
-  t.is(asked.length, 2, "one question at a time");
+    t.is(await clock.advanceThrough(find()), JSON.stringify(at("10.0.0.1")), "no answer yet");
+    t.is(await clock.advanceThrough(find()), JSON.stringify(at("10.0.0.1")));
+    t.is(asked.length, 2, "one question at a time");
 
-  const moved = find();
-  asked[1]?.(null, at("10.0.0.2"));
-  t.is(await moved, JSON.stringify(at("10.0.0.2")));
+    const moved = find();
+    asked[1]?.(null, at("10.0.0.2"));
+    t.is(await moved, JSON.stringify(at("10.0.0.2")));
 
-  const failed = find();
-  asked[2]?.(new Error("no such host"), []);
-  t.is(await failed, JSON.stringify(at("10.0.0.2")));
-});
+    const failed = find();
+    asked[2]?.(new Error("no such host"), []);
+    t.is(await failed, JSON.stringify(at("10.0.0.2")));
+  },
+);
 
 test("a name that was never found is refused with the system's error", async (t) => {
   const lookup = createLookup((_, done) => done(new Error("no such host"), []));

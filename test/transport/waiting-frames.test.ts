@@ -7,9 +7,10 @@ import { encodeHello } from "../../transport/hello.ts";
 import { listen } from "../../transport/listener.ts";
 import type { NodeId } from "../../wire/types.ts";
 import { eventually } from "../eventually.ts";
+import { steadyClock } from "../own-clock.ts";
 import { address, limits, rawPeer, temporaryFolder, text } from "./setting.ts";
 
-test("a small frame that waits for a slow reader lets go of its slab", async (t) => {
+test.serial("a small frame that waits for a slow reader lets go of its slab", async (t) => {
   const opened = Promise.withResolvers<Connection>();
   // The system buffers far less for a Unix socket than the large frame has.
   const at = address(`ipc://${temporaryFolder(t)}/socket`);
@@ -36,31 +37,35 @@ test("a small frame that waits for a slow reader lets go of its slab", async (t)
   t.is(last(), "aaaaa");
 });
 
-test("a client's waiting frames end with their connection, so none overtakes those that were lost", async (t) => {
-  const node = 0 as NodeId;
-  const connections: Connection[] = [];
-  const frames: string[] = [];
-  const listener = await listen({
-    address: address(`ipc://${temporaryFolder(t)}/socket`),
-    protocol: "pair0",
-    limits,
-    onOpen: (connection) => void connections.push(connection),
-    onFrame: (connection, frame) => {
-      if (connection === connections[0]) connection.close("broken");
-      else frames.push(text(frame.subarray(0, 3)));
-    },
-  });
-  t.teardown(() => listener.close());
-  const toSend = [Array(16).fill(Buffer.alloc(1_000_000, "old")), [Buffer.from("new")]];
-  const links = openLinks({
-    urls: new Map([[node, formatAddress(listener.address)]]),
-    onOpen: () => {
-      for (const frame of toSend.shift() ?? []) t.true(links.send(node, frame));
-    },
-    onClose: () => undefined,
-    onFrame: () => undefined,
-  });
-  t.teardown(() => links.close(0));
-  await eventually("the new frame came", () => frames.includes("new"));
-  t.deepEqual(frames, ["new"]);
-});
+test.serial(
+  "a client's waiting frames end with their connection, so none overtakes those that were lost",
+  async (t) => {
+    steadyClock(t);
+    const node = 0 as NodeId;
+    const connections: Connection[] = [];
+    const frames: string[] = [];
+    const listener = await listen({
+      address: address(`ipc://${temporaryFolder(t)}/socket`),
+      protocol: "pair0",
+      limits,
+      onOpen: (connection) => void connections.push(connection),
+      onFrame: (connection, frame) => {
+        if (connection === connections[0]) connection.close("broken");
+        else frames.push(text(frame.subarray(0, 3)));
+      },
+    });
+    t.teardown(() => listener.close());
+    const toSend = [Array(16).fill(Buffer.alloc(1_000_000, "old")), [Buffer.from("new")]];
+    const links = openLinks({
+      urls: new Map([[node, formatAddress(listener.address)]]),
+      onOpen: () => {
+        for (const frame of toSend.shift() ?? []) t.true(links.send(node, frame));
+      },
+      onClose: () => undefined,
+      onFrame: () => undefined,
+    });
+    t.teardown(() => links.close(0));
+    await eventually("the new frame came", () => frames.includes("new"));
+    t.deepEqual(frames, ["new"]);
+  },
+);
