@@ -1,34 +1,61 @@
 /** The applier with a real application: waiting queries share one time limit, which still ends each endless one. */
 
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import test from "ava";
+import { mock } from "node:test";
+import { type Context, type RunningScriptOptions, Script } from "node:vm";
+import test, { type ExecutionContext } from "ava";
 import { receive, start } from "../../actors/applier.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { type HungQueries, openHungQueries } from "../../cluster/replica/hung-queries.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
+import { TimedOut, withTimeLimit } from "../../cluster/replica/time-limit.ts";
 import type { CreateApplication } from "../../state-machine/application.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { bindQuestion, innerOutcomeOf } from "../../wire/receipt-question.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { eventually } from "../eventually.ts";
+import { ownClock } from "../own-clock.ts";
 import { idleIo } from "./echo-machine.ts";
 
-const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+const block = (ms?: number): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-/** Uses the processor for a while. Then the thread stands still beyond a limit of one second, as it does in a suspended process. */
-function workAndStandStill(): void {
-  // Reading the clock takes system time, which counts too. If a busy machine lets the limit end this loop, the thread was idle enough.
-  const before = process.threadCpuUsage();
-  for (let used = before; used === before || used.user + used.system < 102_000;) used = process.threadCpuUsage(before);
-  execFileSync("sleep", ["1.1"]);
-  block();
+/** Lets the time pass that is left of the limit. The thread works for `workMs` of it, and stands still for `idleMs`. */
+type RunOut = (spent: { readonly workMs?: number; readonly idleMs?: number }) => void;
+
+/** The limit ends only when the test says so. SIGINT then stops the script, in the same way as a timeout of `node:vm`. */
+function ownTimeLimit(t: ExecutionContext): RunOut {
+  const clock = ownClock(t);
+  const { runInContext } = Script.prototype;
+  let cpuUs = 0;
+  let endsAt = Number.POSITIVE_INFINITY;
+  t.teardown(() => mock.restoreAll());
+  mock.method(process, "threadCpuUsage", (before = { user: 0 }) => ({ user: cpuUs - before.user, system: 0 }));
+  function runUntilSignal(this: Script, context: Context, { timeout = 0 }: RunningScriptOptions): unknown {
+    endsAt = clock.now() + timeout;
+    try {
+      return runInContext.call(this, context, { breakOnSigint: true });
+    } catch (error) {
+      if (Object(error).code !== "ERR_SCRIPT_EXECUTION_INTERRUPTED") throw error;
+      throw Object.assign(new Error("timed out"), { code: "ERR_SCRIPT_EXECUTION_TIMEOUT" });
+    }
+  }
+  mock.method(Script.prototype, "runInContext", runUntilSignal);
+  return ({ workMs = 0, idleMs = 0 }) => {
+    cpuUs += 1000 * workMs;
+    clock.jump(workMs + idleMs);
+    t.true(clock.now() >= endsAt, "the limit is no longer than its setting");
+    process.kill(process.pid, "SIGINT");
+    block();
+  };
 }
 
+const queryMsMax = 1000;
+const tooLong = "Error: the application did not answer this query within 1 s";
+
 /** The applier's clock moves only while a query hangs. `onClock` runs at each reading. */
-function applierWith(queryMsMax: number, hung?: HungQueries) {
+function applierWith(runOut: RunOut, hung?: HungQueries) {
   const seen = { now: 0, limits: 0, runs: 0, warnings: [] as string[], onClock: (): unknown => undefined };
   const create: CreateApplication = () => {
     let isHalfway = false;
@@ -41,11 +68,11 @@ function applierWith(queryMsMax: number, hung?: HungQueries) {
           seen.runs++;
           seen.now += 5000;
         }
-        if (question === "suspended late" && seen.runs++ === 0) workAndStandStill();
-        if (question.startsWith("loop") || (question === "suspended" && seen.runs++ === 0)) {
+        if (question === "suspended late" && seen.runs++ === 0) runOut({ workMs: 200, idleMs: 1100 });
+        if (question === "loop" || question === "block" || (question === "suspended" && seen.runs++ === 0)) {
           isHalfway = true;
           seen.now += queryMsMax;
-          block();
+          runOut(question === "loop" ? { workMs: queryMsMax } : { idleMs: queryMsMax });
         }
         return { ok: !isHalfway, text: isHalfway ? "halfway" : question };
       },
@@ -84,8 +111,8 @@ function applierWith(queryMsMax: number, hung?: HungQueries) {
   return { seen, ask, answers };
 }
 
-test("all waiting queries share one limit, and other questions need none", (t) => {
-  const { seen, ask, answers } = applierWith(60_000);
+test.serial("all waiting queries share one limit, and other questions need none", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
   const texts = Array.from({ length: 300 }, (_, client) => `q${client}`);
   for (const [client, text] of texts.entries()) ask(client, text);
   t.deepEqual(answers(), texts);
@@ -95,15 +122,14 @@ test("all waiting queries share one limit, and other questions need none", (t) =
   t.is(seen.limits, 1);
 });
 
-test("a query that throws does not end the turn", (t) => {
-  const { ask, answers } = applierWith(60_000);
+test.serial("a query that throws does not end the turn", (t) => {
+  const { ask, answers } = applierWith(ownTimeLimit(t));
   for (const text of ["a", "throw", "b"]) ask(1, text);
   t.deepEqual(answers(), ["a", "Error: the application threw an exception; see a node's log", "b"]);
 });
 
-test("an endless query amid a flood is ended, its client pauses, and no other answer is lost", (t) => {
-  const { seen, ask, answers } = applierWith(1000);
-  const tooLong = "Error: the application did not answer this query within 1 s";
+test.serial("an endless query amid a flood is ended, its client pauses, and no other answer is lost", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
   for (let turn = 0; turn < 5; turn++) {
     for (let client = 0; client < 400; client++) ask(client, "flood");
     t.is(answers().length, 400);
@@ -123,8 +149,8 @@ test("an endless query amid a flood is ended, its client pauses, and no other an
   t.deepEqual(answers(), ["paused"]);
 });
 
-test("a slow query runs once, however often its client repeats it", (t) => {
-  const { seen, ask, answers } = applierWith(60_000);
+test.serial("a slow query runs once, however often its client repeats it", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
   for (const text of ["slow", "slow"]) ask(1, text);
   t.deepEqual(answers(), ["slow", "slow"]);
   // These repeats were sent during the run.
@@ -136,8 +162,8 @@ test("a slow query runs once, however often its client repeats it", (t) => {
   t.is(seen.runs, 1);
 });
 
-test("a query that used no processor until the limit runs again, and is not blamed", (t) => {
-  const { seen, ask, answers } = applierWith(1000);
+test.serial("a query that used no processor until the limit runs again, and is not blamed", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
   for (const client of [1, 1, 2]) {
     ask(client, "suspended");
     t.deepEqual(answers(), ["suspended"]);
@@ -145,37 +171,50 @@ test("a query that used no processor until the limit runs again, and is not blam
   t.deepEqual(seen.warnings, []);
 });
 
-test("a query that had worked for a while before it was suspended is not blamed either", (t) => {
-  const { seen, ask, answers } = applierWith(1000);
+test.serial("a query that uses no processor in its second run either is ended", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
+  ask(1, "block");
+  t.deepEqual(answers(), [tooLong]);
+  t.is(seen.warnings.length, 1);
+});
+
+test.serial("a query that had worked for a while before it was suspended is not blamed either", (t) => {
+  const { seen, ask, answers } = applierWith(ownTimeLimit(t));
   ask(1, "suspended late");
   t.deepEqual(answers(), ["suspended late"]);
   t.deepEqual(seen.warnings, []);
 });
 
-test("if the time runs out between two queries, neither is blamed", (t) => {
-  const { seen, ask, answers } = applierWith(1000);
+test.serial("if the time runs out between two queries, neither is blamed", (t) => {
+  const runOut = ownTimeLimit(t);
+  const { seen, ask, answers } = applierWith(runOut);
   for (const text of ["a", "b", "c"]) ask(1, text);
   let readings = 0;
-  seen.onClock = () => seen.limits === 1 && ++readings === 3 && block();
+  seen.onClock = () => seen.limits === 1 && ++readings === 3 && runOut({ idleMs: queryMsMax });
   t.deepEqual([...answers(), ...answers()], ["a", "b", "c"]);
   t.is(seen.limits, 2);
   t.deepEqual(seen.warnings, []);
 });
 
-test("a query that the limit has ended is not remembered as hung", async (t) => {
+test.serial("a query that the limit has ended is not remembered as hung", async (t) => {
   const { path, remove } = temporaryFolder();
   t.teardown(remove);
   const file = join(path, "hung-queries");
-  const hung = openHungQueries(file, t.fail);
-  const { ask, answers } = applierWith(200, {
-    ...hung,
-    // Waits for the note, so that the test does not depend on the watcher's period.
-    end: () => {
-      while (!existsSync(file)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
-      hung.end();
-    },
-  });
+  const runOut = ownTimeLimit(t);
+  const isNoted = (): boolean => existsSync(file) && readFileSync(file, "utf8") !== "";
+  const runOutOnceNoted: RunOut = (spent) => {
+    while (!isNoted()) block(20);
+    runOut(spent);
+  };
+  const { ask, answers } = applierWith(runOutOnceNoted, openHungQueries(file, t.fail));
   ask(1, "loop");
-  t.regex(answers().join(), /did not answer/);
-  await eventually("the note's removal", async () => readFileSync(file, "utf8") === "" || undefined);
+  t.deepEqual(answers(), [tooLong]);
+  await eventually("the note's removal", () => !isNoted());
+});
+
+test("the real limit ends a loop and a blocked thread", (t) => {
+  const loop = (): void => {
+    for (;;);
+  };
+  for (const run of [loop, block]) t.throws(() => withTimeLimit(10, run), { instanceOf: TimedOut });
 });
