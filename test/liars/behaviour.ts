@@ -76,8 +76,6 @@ export type Limits = {
   readonly frameBytesMax: number;
   readonly connectionsMax: number;
   readonly unknownMs: number;
-  /** How long a row waits for what it must observe. A canary waits in vain, so it sets a short time. */
-  readonly patienceMs?: number;
 };
 
 /** A row for something that the protocol does not have yet. */

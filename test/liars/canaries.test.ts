@@ -80,14 +80,14 @@ test("memory: where honest nodes forget their votes too, A12 breaks an invariant
   assertFails(t, behaviour("A12"), { remember }, 1, /^invariant (?!MustObserve)/);
 });
 
-test("entrances: without its cap B48, and without its deadlines B45, fails", async (t) => {
+test.serial("entrances: without its cap B48, and without its deadlines B45, fails", async (t) => {
   const encounter = (id: string): Encounter => {
     const row = rows.find((one) => one.id === id);
     if (row === undefined || row.how === "simulator" || row.how === "waits") throw new Error(`${id} is no encounter`);
     return row;
   };
-  await t.throwsAsync(encounter("B48").run({ connectionsMax: 1_000, patienceMs: 2_000 }), { message: /some give way/ });
-  await t.throwsAsync(encounter("B45").run({ handshakeMs: 60_000, patienceMs: 2_000 }), {
+  await t.throwsAsync(encounter("B48").run({ connectionsMax: 1_000 }), { message: /some give way/ });
+  await t.throwsAsync(encounter("B45").run({ handshakeMs: 60_000 }), {
     message: /handshakeTimeout/,
   });
 });

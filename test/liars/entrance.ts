@@ -9,6 +9,7 @@ import { encodeHello, helloBytes } from "../../transport/hello.ts";
 import { type Listener, type ListenerStats, listen } from "../../transport/listener.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { eventually } from "../eventually.ts";
+import { type OwnClock, steadyClock } from "../own-clock.ts";
 import { engine, members, nodes } from "../wire/cluster.ts";
 import type { Limits } from "./behaviour.ts";
 
@@ -16,6 +17,8 @@ export type Entrance = {
   readonly receiver: receiver.State;
   /** Messages that the receiver accepted and passed on. */
   readonly passed: Post[];
+  /** The clock of this thread, until the entrance is closed. */
+  readonly clock: OwnClock;
   readonly stats: () => ListenerStats;
   /** How many moments of 20 ms have passed for the receiver, which are shorter here. */
   readonly moments: () => number;
@@ -26,10 +29,10 @@ export type Entrance = {
   readonly close: () => Promise<void>;
 };
 
-/** Short times, so that a test may wait for them. */
-const usual: Limits = { handshakeMs: 600, frameBytesMax: 64 * 1024, connectionsMax: 16, unknownMs: 1_200 };
+export const usual: Limits = { handshakeMs: 600, frameBytesMax: 64 * 1024, connectionsMax: 16, unknownMs: 1_200 };
 
 type State = {
+  readonly clock: OwnClock;
   readonly receiver: receiver.State;
   readonly passed: Post[];
   readonly connections: Map<number, Connection>;
@@ -39,7 +42,9 @@ type State = {
 };
 
 export async function openEntrance(limits: Partial<Limits>): Promise<Entrance> {
-  const state = createState((connection, member) => listener.known(connection, member));
+  const cleaning = new DisposableStack();
+  const clock = steadyClock({ teardown: (clean) => cleaning.defer(clean) });
+  const state = createState(clock, (connection, member) => listener.known(connection, member));
   const listener: Listener = await listenFor(state, { ...usual, ...limits });
   const { address } = listener;
   if (address.scheme === "ipc") throw new Error("a listener on loopback has a port");
@@ -56,6 +61,7 @@ export async function openEntrance(limits: Partial<Limits>): Promise<Entrance> {
   return {
     receiver: state.receiver,
     passed: state.passed,
+    clock,
     stats: listener.stats,
     moments: () => state.moments,
     stranger,
@@ -63,16 +69,18 @@ export async function openEntrance(limits: Partial<Limits>): Promise<Entrance> {
     close: async () => {
       for (const socket of sockets) socket.destroy();
       await listener.close();
+      cleaning.dispose();
     },
   };
 }
 
 /** `known` hears whose a connection is. */
-function createState(known: (connection: Connection, member: string) => void): State {
+function createState(clock: OwnClock, known: (connection: Connection, member: string) => void): State {
   const self = nodes[0];
   if (self === undefined) throw new Error("the cluster has no node");
   const connections = new Map<number, Connection>();
   const state: State = {
+    clock,
     receiver: receiver.start(
       {
         members,
@@ -117,11 +125,11 @@ function take(state: State, mail: receiver.Mail): void {
 function beginIntervalLater(state: State): void {
   if (state.isDue) return;
   state.isDue = true;
-  setTimeout(() => {
+  void state.clock.after(5).then(() => {
     state.isDue = false;
     state.moments++;
     take(state, { kind: "later", passedMs: 20 });
-  }, 5);
+  });
 }
 
 function listenFor(state: State, limits: Limits): Promise<Listener> {
