@@ -4,6 +4,7 @@ import { createProgress, progressLine } from "../../cli/progress.ts";
 import { floodLines, floodTitle, parseFlood } from "../../cli/repl/flood.ts";
 import { complete } from "../../cli/repl/repl-words.ts";
 import { floodCountMax } from "../../client/flood.ts";
+import { ownClock } from "../own-clock.ts";
 
 for (const [line, batched, count] of [
   ["batch test:1", true, 1],
@@ -60,7 +61,8 @@ const streamWith = (isTTY: boolean, colourBits: number) =>
 
 const drawnOn = (stream: PassThrough): string => stream.read(stream.readableLength) ?? "";
 
-test("a progress bar draws on terminals alone, and leaves no line behind", (t) => {
+test.serial("a progress bar draws on terminals alone, and leaves no line behind", (t) => {
+  ownClock(t);
   const draw = (isTTY: boolean, colourBits: number): string => {
     const stream = streamWith(isTTY, colourBits);
     const progress = createProgress(stream, "commands");

@@ -1,11 +1,10 @@
 /** Each verb that waits for a cluster says so when it is stopped, and ends at its `--timeout`. */
-import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import type { Context } from "../../cli/context.ts";
 import { withClient } from "../../cli/with-client.ts";
+import { ownClock, steadyClock } from "../own-clock.ts";
 import { runJunoHere } from "./juno-here.ts";
 import { temporaryFolder } from "./juno-process.ts";
 
@@ -21,7 +20,8 @@ async function stoppedCluster(t: ExecutionContext) {
   };
 }
 
-test("a stopped cluster is reported as that, never as a missing file or as old rules", async (t) => {
+test.serial("a stopped cluster is reported as that, never as a missing file or as old rules", async (t) => {
+  steadyClock(t);
   const { juno, dir, file } = await stoppedCluster(t);
   const who = (await juno("contract", "who")).stdout.trim();
   const { publicKey } = JSON.parse(readFileSync(join(dir, "genesis.json"), "utf8")).clients[0];
@@ -45,14 +45,17 @@ test("a stopped cluster is reported as that, never as a missing file or as old r
   t.like(await juno("contract", "call", "till.hop", "pay(1)"), { code: 2 });
 });
 
-test("all waits of one verb share its timeout", async (t) => {
+test.serial("all waits of one verb share its timeout", async (t) => {
+  const clock = ownClock(t);
   const { dir } = await stoppedCluster(t);
   const context = { process } as Context;
-  const wait = (timeout: number, act: (signal: AbortSignal) => Promise<unknown>) =>
-    withClient(context, { dir, timeout }, async (_, signal) => void (await act(signal)));
-  await wait(0.3, (signal) => once(signal, "abort"));
-  // Timers fire in the order of their ends, however loaded the machine is.
-  await wait(0.3, async (signal) => t.true(await sleep(100).then(() => signal.aborted)));
+  const timedOut: boolean[] = [];
+  for (const ms of [200, 99, 1])
+    await withClient(context, { dir, timeout: 0.3 }, async (_, signal) => {
+      await clock.advance(ms);
+      timedOut.push(signal.aborted);
+    });
+  t.deepEqual(timedOut, [false, false, true]);
 });
 
 test("--args and files refuse a repeated field and a number that would be rounded", async (t) => {

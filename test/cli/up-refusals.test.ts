@@ -25,7 +25,6 @@ test("up refuses too few open files, and leaves nothing", (t) => {
   const up = [process.execPath, junoEntry(), "up", "-n", "8", "--base-port", "0", "--dir", dir];
   const { status, stderr } = spawnSync("sh", ["-c", 'ulimit -n 319 && exec "$0" "$@"', ...up], {
     encoding: "utf8",
-    timeout: 120_000,
   });
   t.regex(stderr, /needs at least 320 open files, but the limit is 319/);
   t.is(status, 1);

@@ -5,6 +5,8 @@ import { briefs } from "../../cli/verb-list.ts";
 import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type Manner, startTestCluster } from "../client/test-cluster.ts";
+import { eventually } from "../eventually.ts";
+import { steadyClock } from "../own-clock.ts";
 import { runJunoHere } from "./juno-here.ts";
 import { runJuno, temporaryFolder, writeClientFiles } from "./juno-process.ts";
 
@@ -83,18 +85,18 @@ test("send prints results in order and ends with 0", async (t) => {
     "send",
     "--config",
     config,
+    "--timeout",
+    "0",
     "CreateAccount Acct1",
     "AdjustAccount Acct1 5%1",
     "ObserveAccount Acct1",
   ]);
-  t.deepEqual(ended, {
-    code: 0,
-    stdout: 'Created Account: "Acct1"\nAdjusted Account "Acct1" by 5 % 1\nJust (5 % 1)\n',
-    stderr: "",
-  });
+  t.like(ended, { code: 0, stdout: 'Created Account: "Acct1"\nAdjusted Account "Acct1" by 5 % 1\nJust (5 % 1)\n' });
+  t.regex(ended.stderr, /^(waiting for .*\n)?$/);
 });
 
-test("send -o json gives request, index, ok, text and diff; a refused command ends with 1", async (t) => {
+test.serial("send -o json gives request, index, ok, text and diff; a refused command ends with 1", async (t) => {
+  steadyClock(t);
   const config = await clientOf(t, fourHonest);
   const ended = await runJunoHere([
     "send",
@@ -122,19 +124,34 @@ test("send -o json gives request, index, ok, text and diff; a refused command en
   t.deepEqual({ ...second, request: 0 }, { request: 0, index: 2, ok: false, text: "Account Already Exists", diff: [] });
 });
 
+const fourSilent: readonly Manner[] = ["silent", "silent", "silent", "silent"];
+
 test.serial("send that is not answered in time ends with 4 and names the request", async (t) => {
-  const config = await clientOf(t, ["silent", "silent", "silent", "silent"]);
-  const args = ["send", "--config", config, "--timeout", "4", "CreateAccount A", "CreateAccount B"];
-  const [text, json] = await Promise.all([runJuno(args), runJunoHere([...args, "-o", "ndjson"])]);
-  t.is(text.code, 4);
-  t.is(text.stdout, "");
+  const clock = steadyClock(t);
+  const timedOut = async (...flags: string[]) => {
+    const cluster = await startTestCluster(fourSilent);
+    t.teardown(cluster.close);
+    const args = ["--config", writeClientFiles(folderOf(t), cluster), "--timeout", "3600", ...flags];
+    const ended = runJunoHere(["send", ...args, "CreateAccount A", "CreateAccount B"]);
+    await eventually("the first command", () => cluster.validators.some(({ commands }) => commands > 0));
+    clock.jump(3_600_000);
+    return ended;
+  };
+  const text = await timedOut();
+  t.like(text, { code: 4, stdout: "" });
   t.regex(
     text.stderr,
-    /^(waiting for answers, .*\n)?no result in time: command 1 \(request \d+\) may still take effect; 1 more were not sent\. Next: juno status\n$/,
+    /^waiting for .*\nno result in time: command 1 \(request \d+\) may still take effect; 1 more were not sent\. Next: juno status\n$/,
   );
+  const json = await timedOut("-o", "ndjson");
   t.is(json.code, 4);
   const [line = ""] = json.stdout.split("\n");
   t.true(JSON.parse(line).pending);
+});
+
+test("the process of a send that is not answered ends at its timeout", async (t) => {
+  const args = ["--config", await clientOf(t, fourSilent), "--timeout", "0.3"];
+  t.like(await runJuno(["send", ...args, "CreateAccount A"]), { code: 4, stdout: "" });
 });
 
 test("init writes a cluster whose files hold, and writes over nothing", async (t) => {

@@ -5,7 +5,9 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { setUpNode } from "../../cluster/node/node-setup.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { flawOfCapacity, memoryWarning } from "../../cluster/ops/launch/capacity.ts";
+import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import {
   processCount,
   processesAdvice,
@@ -18,7 +20,6 @@ import { heartbeatScale } from "../../config/shared-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 
 function writeApplication(path: string): string {
   const application = join(path, "empty.mjs");
@@ -51,8 +52,9 @@ test("heartbeats are rarer only in a process of many nodes, and keep their dista
 });
 
 test("a node's setup has the heartbeat of its process", async (t) => {
-  const { layout, dispose } = await makeCluster(1);
-  t.teardown(dispose);
+  const { path, remove } = temporaryFolder();
+  t.teardown(remove);
+  const layout = accepted(await initCluster({ dir: path, nodes: 1, clients: 1, basePort: 0 }));
   const config = accepted(
     readNodeConfig(layout.nodes[0].config, { JUNO_CONSENSUS_TIMEOUT_SCALE: "16", JUNO_THREADS_LAYOUT: "single" }, {}),
   );
@@ -69,10 +71,7 @@ test("start refuses an application for two nodes", async (t) => {
     code: 0,
   });
   const configs = [0, 1].flatMap((node) => ["--config", join(dir, `node${node}/config.toml`)]);
-  const { status, stderr } = spawnSync(process.execPath, [junoEntry, "start", ...configs], {
-    encoding: "utf8",
-    timeout: 60_000,
-  });
+  const { status, stderr } = spawnSync(process.execPath, [junoEntry(), "start", ...configs], { encoding: "utf8" });
   t.is(status, 2, stderr);
   t.regex(stderr, /node0 needs a process of its own: an application/);
 });

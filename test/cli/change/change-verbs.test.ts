@@ -16,6 +16,8 @@ import { clusterIdOf } from "../../../wire/genesis.ts";
 import type { NodeId } from "../../../wire/types.ts";
 import { startTestCluster, type TestCluster } from "../../client/test-cluster.ts";
 import { temporaryFolder } from "../../cluster/temporary-folder.ts";
+import { eventually } from "../../eventually.ts";
+import { ownClock, steadyClock } from "../../own-clock.ts";
 import { runJunoHere } from "../juno-here.ts";
 import { writeClientFiles } from "../juno-process.ts";
 
@@ -26,6 +28,7 @@ type Files = {
 };
 
 async function clusterWithFiles(t: ExecutionContext): Promise<Files> {
+  steadyClock(t);
   const cluster = await startTestCluster(["honest", "honest", "honest", "honest"]);
   t.teardown(cluster.close);
   const dir = temporaryFolder(t);
@@ -33,6 +36,16 @@ async function clusterWithFiles(t: ExecutionContext): Promise<Files> {
   writeFileSync(join(dir, "genesis.json"), renderGenesis(cluster.genesis));
   writeAdmin(dir, cluster, { id: 0, name: "ada" }, cluster.adminKey.secretSeed);
   return { cluster, dir, run: (...args) => runJunoHere([...args, "--dir", dir]) };
+}
+
+/** These validators answer no queries, so the verb waits for the list of modules until its timeout. */
+async function forceNewestRules(t: ExecutionContext, { cluster, run }: Omit<Files, "dir">): Promise<void> {
+  const queries = (): number => cluster.validators.reduce((sum, { frames }) => sum + (frames.query ?? 0), 0);
+  const before = queries();
+  const forced = run("rules", String(newestRules), "--force", "--timeout", "30");
+  await eventually("the question for the modules", () => queries() > before);
+  ownClock(t).jump(30_000);
+  t.like(await forced, { code: 0 });
 }
 
 function writeAdmin(dir: string, { urls }: TestCluster, named: { id: number; name: string }, seed: Uint8Array): void {
@@ -44,7 +57,7 @@ function writeAdmin(dir: string, { urls }: TestCluster, named: { id: number; nam
   writeKeyFile(join(folder, "key.pem"), seed, named.name);
 }
 
-test("an operator adds and replaces nodes, and rotates a client's key", async (t) => {
+test.serial("an operator adds and replaces nodes, and rotates a client's key", async (t) => {
   const { cluster, dir, run } = await clusterWithFiles(t);
   const newest = () => cluster.changes.newest().configuration;
 
@@ -62,7 +75,7 @@ test("an operator adds and replaces nodes, and rotates a client's key", async (t
   t.is(JSON.parse(replaced.stdout)[0].index, 20);
 
   const before = readFileSync(join(dir, "client/key.pem"), "utf8");
-  await run("rules", String(newestRules), "--force");
+  await forceNewestRules(t, { cluster, run });
   const rotated = await run("keys", "rotate", "tester");
   t.is(rotated.code, 0, rotated.stderr);
   t.regex(rotated.stderr, /client tester gets the key [0-9a-f]{64} \(the old key agreed\)/);
@@ -78,7 +91,7 @@ test("an operator adds and replaces nodes, and rotates a client's key", async (t
   t.regex(list.stdout, /standby +5 +node5 +no answer/);
 });
 
-test("what endangers the cluster needs --force, and mistakes change nothing", async (t) => {
+test.serial("what endangers the cluster needs --force, and mistakes change nothing", async (t) => {
   const { cluster, run } = await clusterWithFiles(t);
   const remove = await run("member", "remove", "node4");
   t.is(remove.code, 2);
@@ -101,7 +114,7 @@ test("what endangers the cluster needs --force, and mistakes change nothing", as
   t.regex(unanswered.stderr, /they do not know any key/);
 });
 
-test("member list --wait shows a new validator that it could not reach while waiting", async (t) => {
+test.serial("member list --wait shows a new validator that it could not reach while waiting", async (t) => {
   const { cluster, dir, run } = await clusterWithFiles(t);
   const { key, url } = await cluster.addNode();
   let state: "down" | "starting" | "up" = "down";
@@ -127,7 +140,7 @@ test("member list --wait shows a new validator that it could not reach while wai
   t.regex((await run("member", "list", "--wait")).stdout, /^validator +5 +node5 +votes/m);
 });
 
-test("keys rotate, given a gateway, names its client", async (t) => {
+test.serial("keys rotate, given a gateway, names its client", async (t) => {
   const { dir, run } = await clusterWithFiles(t);
   mkdirSync(join(dir, "gateway"));
   writeFileSync(join(dir, "gateway/config.toml"), '[gateway]\nclient = "../client/config.toml"\ndata = "data"\n');
@@ -146,9 +159,9 @@ function machineOf(t: ExecutionContext, dir: string, name: string): string {
   return folder;
 }
 
-test("a client's key and the admin's are on two machines", async (t) => {
+test.serial("a client's key and the admin's are on two machines", async (t) => {
   const { cluster, dir, run } = await clusterWithFiles(t);
-  await run("rules", String(newestRules), "--force");
+  await forceNewestRules(t, { cluster, run });
   const [ada, tester] = [machineOf(t, dir, "ada"), machineOf(t, dir, "client")];
   const at = (folder: string, ...args: string[]) => runJunoHere([...args, "--dir", folder]);
   const before = readFileSync(join(tester, "client/key.pem"), "utf8");
@@ -177,7 +190,7 @@ test("a client's key and the admin's are on two machines", async (t) => {
   t.is(sent.code, 0, sent.stderr);
 });
 
-test("several admins sign one change, and any of them can stop the cluster", async (t) => {
+test.serial("several admins sign one change, and any of them can stop the cluster", async (t) => {
   const { cluster, dir, run } = await clusterWithFiles(t);
   t.is((await run("admin", "add", "ben")).code, 0);
   const [ada, ben] = [machineOf(t, dir, "ada"), machineOf(t, dir, "ben")];
