@@ -22,6 +22,7 @@ import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
+import { ownClock } from "../own-clock.ts";
 import { cluster, commandOf, digest, frameOf, seedOfNode } from "../wire/cluster.ts";
 import { sampleRun } from "./sample-run.ts";
 
@@ -138,7 +139,8 @@ test("the audit passes only if no command is missing and none is doubled, also i
       }
 });
 
-test("checks use no status of a busy node, even if some node is always busy", async (t) => {
+test.serial("checks use no status of a busy node, even if some node is always busy", async (t) => {
+  ownClock(t);
   let round = 0;
   const statuses = async () => {
     round++;
@@ -213,7 +215,8 @@ test("one run gets one column, and a count has no decimals", (t) => {
   );
 });
 
-test("a distant follower counts as caught up, although it stays behind by its distance", async (t) => {
+test.serial("a distant follower counts as caught up, although it stays behind by its distance", async (t) => {
+  const clock = ownClock(t);
   const scene = {
     leader: sampleStatus({ name: "leader" }),
     follower: sampleStatus({ name: "far" }),
@@ -221,15 +224,20 @@ test("a distant follower counts as caught up, although it stays behind by its di
   };
   // One entry is applied each millisecond.
   const behindBy = (ms: number) => async (name: string) =>
-    sampleStatus({ pid: 7, appliedIndex: performance.now() - (name === "far" ? ms : 0) });
-  await t.notThrowsAsync(untilCaughtUp(scene, behindBy(550), new AbortController().signal));
-  await t.throwsAsync(untilCaughtUp(scene, behindBy(600_000), AbortSignal.timeout(800)), { name: "AbortError" });
+    sampleStatus({ pid: 7, appliedIndex: clock.elapsedMs() - (name === "far" ? ms : 0) });
+  const ended = new AbortController();
+  const caughtUp = (ms: number) => clock.advanceThrough(untilCaughtUp(scene, behindBy(ms), ended.signal));
+  await t.notThrowsAsync(caughtUp(550));
+  void clock.after(2000).then(() => ended.abort());
+  await t.throwsAsync(caughtUp(600_000), { name: "AbortError" });
 });
 
-test("a node that no longer answers is reported with its own reason, which comes later", async (t) => {
+test.serial("a node that no longer answers is reported with its own reason, which comes later", async (t) => {
+  const clock = ownClock(t);
   const ended = new AbortController();
-  const failing = (message: string) => withCause(Promise.reject(new Error(message)), ended.signal);
+  const failing = (message: string) =>
+    clock.advanceThrough(withCause(Promise.reject(new Error(message)), ended.signal));
   await t.throwsAsync(failing("a wrong balance"), { message: "a wrong balance" });
-  setTimeout(() => ended.abort(new Error("node2 ended by itself")), 50);
+  void clock.after(50).then(() => ended.abort(new Error("node2 ended by itself")));
   await t.throwsAsync(failing("node2/data/control.sock: no node runs there"), { message: "node2 ended by itself" });
 });

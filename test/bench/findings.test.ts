@@ -1,6 +1,5 @@
 /** What a run says about its warm-up, its limit and its conditions. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { renderComparison } from "../../bench/compare.ts";
 import { equalFloods } from "../../bench/harness/flood-entrant.ts";
@@ -16,6 +15,7 @@ import { traitsOfLabel } from "../../bench/report/old-labels.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { captionWarningsOf } from "../../bench/report/save-run.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
+import { ownClock } from "../own-clock.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const idle: Usage = { cores: 0.3, generator: 0.06, thread: 0.2, disk: 0.1, relays: 0, link: 0 };
@@ -191,19 +191,18 @@ test("one core that idles only during its node's syncs is the limit", (t) => {
   t.is(limitOn("cores=2"), "Limited by the commands in flight (the cores were only 80 % busy).");
 });
 
-test("a generator sends with all keys, and is not busy while its thread is kept waiting", async (t) => {
+test.serial("a generator sends with all keys, and is not busy while its thread is kept waiting", async (t) => {
+  const clock = ownClock(t);
   const keys = new Set<number>();
   const send: Driver["send"] = (key) => {
     keys.add(key % 16);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    clock.jump(3000);
     return Promise.resolve();
   };
   const generator = generatorOf(
     { workload: demoOf(16), senders: [], next: () => demoPayload, send },
     new AbortController().signal,
   );
-  // Lets the other tests begin first, since they share this thread.
-  await sleep(1);
   const { busy } = await generator({ batched: false, open: 2, count: 16 }, { place: 0, places: 1 });
   t.is(keys.size, 16);
   t.true(busy < 0.5, String(busy));

@@ -4,6 +4,7 @@ import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from 
 import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/harness/open-loop.ts";
 import { isSaturated, p99MsMaxIn } from "../../bench/harness/saturation.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
+import { ownClock } from "../own-clock.ts";
 import fc from "../properties.ts";
 
 test("commands are due at even intervals from the start, whatever happened before", (t) => {
@@ -163,16 +164,11 @@ test("bins count every answer once, and show the silence", (t) => {
   t.is(rows.find(({ x }) => x === 500)?.unit, "commands/s");
 });
 
-test("a loop lasts until an end that moves while it runs", async (t) => {
-  let firstAt: number | undefined;
-  let end = 0;
-  const lastsUntil = () => {
-    firstAt ??= performance.now();
-    end = Math.min(performance.now() + 5, firstAt + 50);
-    return end;
-  };
+test.serial("a loop lasts until an end that moves while it runs", async (t) => {
+  const clock = ownClock(t);
+  const startedAt = clock.now();
+  const lastsUntil = () => Math.min(clock.now() + 5, startedAt + 50);
   const options = { rate: 1000, seconds: 0.001, lastsUntil, drainSeconds: 60, signal: new AbortController().signal };
-  const { sent, answers, startedAt } = await runOpenLoop({ send: async () => undefined }, options);
-  t.true(sent >= 50);
-  t.deepEqual([sent, answers.length], [Math.round(end - startedAt), sent]);
+  const { sent, answers } = await clock.advanceThrough(runOpenLoop({ send: async () => undefined }, options));
+  t.deepEqual([sent, answers.length], [50, 50]);
 });

@@ -1,5 +1,4 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
-import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { equalWorkSettings } from "../../bench/cores/equal-work.ts";
 import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
@@ -13,6 +12,7 @@ import { sweepSettings, variantsOf, withOneLayout } from "../../bench/harness/sw
 import { byThread } from "../../bench/harness/thread-times.ts";
 import { type Driver, demoOf, demoPayload, loadTitle } from "../../bench/harness/workloads.ts";
 import { summarize } from "../../bench/report/series.ts";
+import { ownClock } from "../own-clock.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
   const env = { JUNO_CONSENSUS_BATCH_COMMANDS_MAX: "5" };
@@ -53,21 +53,18 @@ test("all sizes get the layout of the largest, unless the user chooses", (t) => 
   t.deepEqual(withOneLayout(sizes, { settings: readNodeSettings(["threads.layout=single,spread"], {}) }, 8), sizes);
 });
 
-test("a flood lasts for its time, and counts the answers that it waits for", async (t) => {
+test.serial("a flood lasts for its time, and counts the answers that it waits for", async (t) => {
+  const clock = ownClock(t);
   t.deepEqual(extentsOf({ quick: false }).settings, { seconds: 10, warmUpSecondsMax: 120 });
   let sent = 0;
   const send = (count: number): Promise<void> => {
     sent += count;
-    return sleep(30);
+    return clock.after(30);
   };
-  const { commands, commandsPerSecond } = await keepOpen(
-    { open: 3, perMessage: 2 },
-    { seconds: 0.5 },
-    send,
-    new AbortController().signal,
-  );
-  t.is(commands, sent);
-  t.true(commands / commandsPerSecond >= 0.5);
+  const flood = keepOpen({ open: 3, perMessage: 2 }, { seconds: 0.5 }, send, new AbortController().signal);
+  // Each place sends 17 messages, the last one after 480 ms.
+  t.like(await clock.advanceThrough(flood), { commands: 102, commandsPerSecond: 200 });
+  t.is(sent, 102);
 });
 
 test("generators share a load, and their percentiles come from all latencies together", (t) => {
@@ -137,21 +134,25 @@ test("a flood's rate counts the time until its last generator ends", (t) => {
   t.is(mergeTallies(all, { rate: 200, seconds: 1 }).commandsPerSecond, 150);
 });
 
-test("generators send exactly the commands of a steady rate that they cannot share evenly", async (t) => {
-  const driver = { workload: demoOf(4), senders: [], next: () => demoPayload, send: () => sleep(1) };
+test.serial("generators send exactly the commands of a steady rate that they cannot share evenly", async (t) => {
+  const clock = ownClock(t);
+  const driver = { workload: demoOf(4), senders: [], next: () => demoPayload, send: () => clock.after(1) };
   const { signal } = new AbortController();
   const generators = Array.from({ length: 4 }, () => generatorOf(driver, signal));
-  for (const rate of [3, 10])
-    t.like(await measureFlood({ generators, signal, cpuMs: async () => 0 }, { rate, seconds: 1 }), { commands: rate });
+  for (const rate of [3, 10]) {
+    const flood = measureFlood({ generators, signal, cpuMs: async () => 0 }, { rate, seconds: 1 });
+    t.like(await clock.advanceThrough(flood), { commands: rate });
+  }
 });
 
-test("queries and commands of a mixed load are counted and timed separately, over all generators", async (t) => {
+test.serial("queries and commands of a mixed load are counted and timed separately, over all generators", async (t) => {
+  const clock = ownClock(t);
   const commandMs = 200;
   const mixedDriver = (): Driver => {
     let sent = 0;
     const send: Driver["send"] = (_, count, onPart) => {
       const isQuery = sent++ % 5 > 0;
-      const answered = isQuery ? Promise.resolve() : sleep(commandMs + 2);
+      const answered = isQuery ? Promise.resolve() : clock.after(commandMs);
       onPart?.(isQuery ? "queries" : "commands", count, answered);
       return answered;
     };
@@ -163,9 +164,9 @@ test("queries and commands of a mixed load are counted and timed separately, ove
     { batched: false, open: 4, count: 20 },
     { rate: 20, seconds: 1 },
   ]) {
-    const { kinds } = await measureFlood({ generators, signal, cpuMs: async () => 0 }, offer);
+    const { kinds } = await clock.advanceThrough(measureFlood({ generators, signal, cpuMs: async () => 0 }, offer));
     t.like(kinds, { commands: { commands: 4 }, queries: { commands: 16 } });
-    t.true(Number(kinds?.commands.p50Ms) >= commandMs - 10);
+    t.deepEqual([kinds?.commands.p50Ms, kinds?.queries.p50Ms].map(Number).map(Math.round), [commandMs, 0]);
   }
   t.deepEqual(await generators[0]?.answered?.(), { all: 10, commands: 2, queries: 8 }, "of the flood");
 });

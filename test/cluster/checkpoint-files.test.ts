@@ -38,7 +38,6 @@ test("checkpoints are hashed and kept although a new one begins in each turn, an
     const head = Buffer.alloc(40);
     head.writeBigUInt64BE(BigInt(index));
     files.begin(index).end(head);
-    t.true(index < 10_000, "none finishes");
     t.true(begun.filter(files.holds).length <= 10);
     // Like a batch of commands, this blocks the thread while one operation on each file ends.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);

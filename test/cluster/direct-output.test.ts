@@ -16,7 +16,7 @@ test("a thread still prints after time limits have ended it in the middle of a l
     process.stderr.write("6869", "hex", () => process.stderr.write(Buffer.from("!")));`;
   const program = "new worker_threads.Worker(new URL(process.argv[1]))";
   const args = ["-e", program, `data:text/javascript,${encodeURIComponent(thread)}`];
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, args);
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { maxBuffer: Infinity });
   t.is(stdout.trim(), "afterwards");
   t.regex(stderr, /hi!/);
 });

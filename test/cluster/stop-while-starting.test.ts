@@ -50,12 +50,11 @@ const pipes = spawnSync("mkfifo", ["--version"]).error === undefined;
     t.is(spawnSync("mkfifo", [hanging]).status, 0);
     const child = spawn(process.execPath, [junoEntry, "start", "--config", file], { stdio: "ignore" });
     const exited = once(child, "exit");
-    const timer = setTimeout(() => child.kill("SIGKILL"), 60_000);
+    t.teardown(() => child.kill("SIGKILL"));
     await eventually("the node locks its store", () => existsSync(`${setup.storeFile}-lock`));
-    const status = await readStatus(setup.dataFolder, 30_000);
+    const status = await readStatus(setup.dataFolder, 0);
     t.deepEqual(status.ok && status.value.starting, { applied: 0, total: 0 });
     child.kill("SIGTERM");
     t.deepEqual(await exited, [0, null]);
-    clearTimeout(timer);
   },
 );

@@ -8,6 +8,7 @@ import { readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
 import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { ownClock } from "../own-clock.ts";
 import {
   certificate,
   cluster,
@@ -101,15 +102,17 @@ function reasonOf(outcome: ReturnType<typeof readBackup>): string {
   return outcome.ok ? "ok" : outcome.reason;
 }
 
-test("a backup waits for the certificate of the last entries, but not forever", async (t) => {
+test.serial("a backup waits for the certificate of the last entries, but not forever", async (t) => {
+  const clock = ownClock(t);
   const file = join(folderFor(t), "ledger.sqlite");
   const store = opened(file, { create: true });
   t.teardown(store.close);
   const entries = segment(1, cluster, 10);
   store.write([{ append: entries }]);
-  t.is(await waitForCertificate(file, 50), 10);
-  setTimeout(() => store.write([{ commit: certificate("commit", 1, 10, headOf(entries)) }]), 100);
-  await waitForCertificate(file, 60_000);
+  t.is(await clock.advanceThrough(waitForCertificate(file, 50)), 10);
+  void clock.after(100).then(() => store.write([{ commit: certificate("commit", 1, 10, headOf(entries)) }]));
+  await clock.advanceThrough(waitForCertificate(file, 60_000));
+  t.true(clock.elapsedMs() < 60_000);
   const files = { store: file, checkpoint: `${file}.none`, target: `${file}.backup` };
   t.like(backUp({ ...files, genesis: encodeGenesis(genesis), cluster }), { last: 10 });
 });

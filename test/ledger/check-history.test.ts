@@ -10,6 +10,7 @@ import { checkHistory, type History } from "../../ledger/store/check-history.ts"
 import type { Flaw, LogEnd } from "../../ledger/store/check-log.ts";
 import { openLogReader } from "../../ledger/store/log-reader.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { ownClock } from "../own-clock.ts";
 import { certificate, cluster, folderFor, headOf, loaded, opened, plain, segment } from "./signed-cluster.ts";
 
 const [rows, perRow, checkpoint] = [30, 100, 2750];
@@ -94,7 +95,8 @@ test("the start and the background check together name the same index as a whole
   t.is(foundLater, 3 * 6 + 2);
 });
 
-test("the background check finds damage that only its second job reaches", async (t) => {
+test.serial("the background check finds damage that only its second job reaches", async (t) => {
+  const clock = ownClock(t);
   const storeFile = changed(storeIn(t), "UPDATE log SET commands = flipped(commands, 60) WHERE first = 2501");
   const store = opened(storeFile);
   t.teardown(store.close);
@@ -103,7 +105,10 @@ test("the background check finds damage that only its second job reaches", async
   const queue = createUpkeepQueue("test");
   t.teardown(() => queue.thread?.worker.terminate());
   // Without any time, each job checks one slice.
-  t.like(history && (await findFlaw({ storeFile }, history, queue, new AbortController().signal, 0)), { index: 2501 });
+  const found = history && findFlaw({ storeFile }, history, queue, new AbortController().signal, 0);
+  // The check begins a while after the start.
+  clock.jump(60_000);
+  t.like(await found, { index: 2501 });
 });
 
 test("an old entry is checked when it is replayed or sent", (t) => {

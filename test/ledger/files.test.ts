@@ -26,6 +26,7 @@ import { checkWal, renewWal } from "../../ledger/store/wal.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
+import { steadyClock } from "../own-clock.ts";
 import { cases } from "../search-size.ts";
 import { history } from "./history.ts";
 import { folderFor, genesis, loaded, opened, optionsFor, plain, plainEntries, verify } from "./signed-cluster.ts";
@@ -98,12 +99,13 @@ async function write(path: string, bytes: Uint8Array, index = 7): Promise<Conten
 
 const read = (path: string, format = 1) => readCheckpoint(path, format, ({ length, read }) => read(0, length));
 
-test("hashing a checkpoint rests between its pieces, and gives the same hashes", async (t) => {
+test.serial("hashing a checkpoint rests between its pieces, and gives the same hashes", async (t) => {
+  const clock = steadyClock(t);
   const path = join(folderFor(t), "checkpoint");
   const restMs = 20;
   const askedAt: number[] = [];
   const writer = createCheckpointWriter(path, 1, 8, () => {
-    askedAt.push(performance.now());
+    askedAt.push(clock.elapsedMs());
     return restMs;
   });
   writer.write(state);
@@ -111,8 +113,7 @@ test("hashing a checkpoint rests between its pieces, and gives the same hashes",
   await writer.discard();
   t.deepEqual(content, await write(path, state));
   t.true(askedAt.length >= 10);
-  // A timer counts from the start of the event loop's turn, so single waits can be shorter.
-  t.true(askedAt.at(-1) - askedAt[0] >= ((askedAt.length - 1) * restMs) / 2);
+  t.true(askedAt.at(-1) - askedAt[0] >= (askedAt.length - 1) * restMs);
 });
 
 test("the last checkpoint is read; without a file there is none", async (t) => {

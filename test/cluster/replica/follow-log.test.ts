@@ -16,6 +16,7 @@ import { open } from "../../../wire/envelope.ts";
 import { chunkBytesMax } from "../../../wire/limits.ts";
 import { encodeManifest, encodeSnapshotHead, rootOf } from "../../../wire/snapshot.ts";
 import { type Body, type LogIndex, type NodeId, type RequestId, textOfBytes } from "../../../wire/types.ts";
+import { steadyClock } from "../../own-clock.ts";
 import { cluster, digest, engine, frameOf, genesis, seedOfNode } from "../../wire/cluster.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 
@@ -110,7 +111,8 @@ function download(t: ExecutionContext, folder: string, listeners: readonly Liste
   return ended.promise;
 }
 
-test("a download continues where an earlier process stopped, in spite of a liar", async (t) => {
+test.serial("a download continues where an earlier process stopped, in spite of a liar", async (t) => {
+  steadyClock(t);
   const folder = temporaryFolder(t);
   const honest = headAt(400, [0, 1, 2]);
   const forged = headAt(900, [0]);
@@ -140,7 +142,8 @@ test("a download continues where an earlier process stopped, in spite of a liar"
   t.is(readFileSync(join(folder, "snapshot-400")).length, headBytes + state.length);
 });
 
-test("a snapshot does not replace a newer checkpoint that was kept during its download", async (t) => {
+test.serial("a snapshot does not replace a newer checkpoint that was kept during its download", async (t) => {
+  steadyClock(t);
   const folder = temporaryFolder(t);
   const newer = Buffer.alloc(headBytes + 8);
   newer.writeBigUInt64BE(401n, headBytes);

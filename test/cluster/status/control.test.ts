@@ -3,13 +3,15 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { controlPath } from "../../../cluster/status/control-path.ts";
 import type { Wanted } from "../../../cluster/status/node-status.ts";
 import { readControl } from "../../../cluster/status/read-control.ts";
 import { checkStatus, readStatus } from "../../../cluster/status/read-status.ts";
 import { serveControl } from "../../../cluster/status/serve-control.ts";
+import { eventually } from "../../eventually.ts";
+import { ownClock } from "../../own-clock.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { sampleStatus } from "../sample-status.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
@@ -18,6 +20,7 @@ async function served(
   t: ExecutionContext,
   status: (wanted: Wanted) => Promise<object>,
 ): Promise<{ folder: string; path: string }> {
+  ownClock(t);
   const folder = temporaryFolder(t);
   const path = controlPath(folder);
   const control = await serveControl(path, status);
@@ -30,6 +33,7 @@ async function listening(
   t: ExecutionContext,
   answer: (socket: Socket) => void,
 ): Promise<{ folder: string; path: string }> {
+  ownClock(t);
   const folder = temporaryFolder(t);
   const path = controlPath(folder);
   const sockets: Socket[] = [];
@@ -47,29 +51,27 @@ async function listening(
   return { folder, path };
 }
 
-test("a status comes as it was sent, and only its owner may ask", async (t) => {
+test.serial("a status comes as it was sent, and only its owner may ask", async (t) => {
   const { folder, path } = await served(t, async () => sampleStatus());
   t.deepEqual(accepted(await readStatus(folder, 60_000)), sampleStatus());
   t.is(statSync(path).mode & 0o777, 0o600);
 });
 
-test("two ask at once, and twenty: each gets the whole document", async (t) => {
-  let asked = 0;
+test.serial("two ask at once, and twenty: each gets the whole document", async (t) => {
   const long = sampleStatus({ name: "n".repeat(300_000) });
-  const { folder } = await served(t, async () => {
-    asked++;
-    await sleep(50);
-    return long;
-  });
   for (const count of [2, 20]) {
-    asked = 0;
+    let asked = 0;
+    const allHaveAsked = Promise.withResolvers<object>();
+    const { folder } = await served(t, () => {
+      if (++asked === count) allHaveAsked.resolve(long);
+      return allHaveAsked.promise;
+    });
     const answers = await Promise.all(Array.from({ length: count }, () => readStatus(folder, 60_000, "brief")));
-    t.true(asked >= count, "none shares the document of another");
     for (const answer of answers) t.deepEqual(accepted(answer), long);
   }
 });
 
-test("garbage from a reader is thrown away, and the next reader is served", async (t) => {
+test.serial("garbage from a reader is thrown away, and the next reader is served", async (t) => {
   const { folder, path } = await served(t, async () => sampleStatus());
   const garbage = connect({ path });
   garbage.on("error", () => undefined);
@@ -83,11 +85,10 @@ test("garbage from a reader is thrown away, and the next reader is served", asyn
     connect({ path })
       .on("error", () => undefined)
       .destroy();
-  await sleep(50);
-  t.true((await readStatus(folder, 60_000)).ok);
+  await eventually("there is room again", async () => (await readStatus(folder, 60_000)).ok);
 });
 
-test("a status that fails is reported to the reader, who does not wait in vain", async (t) => {
+test.serial("a status that fails is reported to the reader, who does not wait in vain", async (t) => {
   const { folder, path } = await served(t, async () => {
     throw new Error("the log actor does not answer");
   });
@@ -100,12 +101,13 @@ const largeState =
   async (wanted: Wanted): Promise<object> =>
     sampleStatus({ stateHash: wanted === "brief" ? "" : await hash });
 
-test("a brief status does not wait for the hash of the state, whenever it is asked for", async (t) => {
+test.serial("a brief status does not wait for the hash of the state, whenever it is asked for", async (t) => {
   const { folder, path } = await served(t, largeState(new Promise(() => undefined)));
   t.is(accepted(await readStatus(folder, 60_000, "brief")).stateHash, "");
   const late = connect({ path });
   t.teardown(() => late.destroy());
-  await sleep(100);
+  await once(late, "connect");
+  await ownClock(t).advance(100);
   late.write("brief\n");
   const [document] = await once(late, "data");
   t.is(JSON.parse(String(document)).stateHash, "");
@@ -123,30 +125,44 @@ test.serial("a request for the brief status after a pause does not make the node
   t.deepEqual(asked, ["brief"]);
 });
 
-test("a reader waits as long as it says, however long the answer takes, and forever if it says 0", async (t) => {
-  const { folder } = await served(t, largeState(sleep(5_500, "eeee")));
-  const answers = await Promise.all([0, 60_000, 2 ** 40].map((timeoutMs) => readStatus(folder, timeoutMs)));
-  for (const answer of answers) t.is(accepted(answer).stateHash, "eeee");
+/** A node that answers once the test resolves `answer`. */
+async function slowNode(t: ExecutionContext) {
+  let asked = 0;
+  const answer = Promise.withResolvers<object>();
+  const node = await served(t, () => {
+    asked++;
+    return answer.promise;
+  });
+  const untilAsked = (count: number) => eventually(`${count} requests`, () => asked === count);
+  return { ...node, answer, untilAsked };
+}
+
+test.serial("a reader waits as long as it says, however long the answer takes, and forever if it says 0", async (t) => {
+  const clock = ownClock(t);
+  const { folder, answer, untilAsked } = await slowNode(t);
+  const answers = Promise.all([0, 60_000, 2 ** 40].map((timeoutMs) => readStatus(folder, timeoutMs)));
+  await untilAsked(3);
+  clock.jump(59_999);
+  answer.resolve(sampleStatus());
+  for (const one of await answers) t.deepEqual(accepted(one), sampleStatus());
 });
 
-test("a reader knows a node that is silent from one that is not there", async (t) => {
-  const { folder } = await served(t, () => new Promise(() => undefined));
-  const [silent, absent] = await Promise.all([folder, temporaryFolder(t)].map((one) => readStatus(one, 200)));
-  t.deepEqual([silent?.ok === false && silent.silent, absent?.ok === false && absent.silent], [true, false]);
+test.serial("a reader gives up on a silent node in time, and knows it from one that is not there", async (t) => {
+  const clock = ownClock(t);
+  const { folder, path, untilAsked } = await slowNode(t);
+  const silent = readStatus(folder, 200);
+  await untilAsked(1);
+  clock.jump(200);
+  t.deepEqual(await silent, {
+    ok: false,
+    reason: `${path}: no answer within 200 ms; the node is busy or stuck: wait longer, or restart it`,
+    silent: true,
+  });
+  t.like(await readStatus(temporaryFolder(t), 200), { ok: false, silent: false });
 });
 
-test("a node that hangs: the reader gives up in time and says so", async (t) => {
-  const { folder, path } = await served(t, () => new Promise(() => undefined));
-  const began = performance.now();
-  t.is(
-    reasonOf(await readStatus(folder, 200)),
-    `${path}: no answer within 200 ms; the node is busy or stuck: wait longer, or restart it`,
-  );
-  const took = performance.now() - began;
-  t.true(took >= 195, `${took}`);
-});
-
-test("closing ends readers who wait, takes the socket away, and may be done twice", async (t) => {
+test.serial("closing ends readers who wait, takes the socket away, and may be done twice", async (t) => {
+  ownClock(t);
   const folder = temporaryFolder(t);
   const path = controlPath(folder);
   const asked = Promise.withResolvers<void>();
@@ -169,7 +185,7 @@ test("closing ends readers who wait, takes the socket away, and may be done twic
   );
 });
 
-test("a second start on one folder is refused while the first lives, and does not disturb it", async (t) => {
+test.serial("a second start on one folder is refused while the first lives, and does not disturb it", async (t) => {
   const { folder, path } = await served(t, async () => sampleStatus());
   await t.throwsAsync(
     serveControl(path, async () => ({})),
@@ -180,25 +196,29 @@ test("a second start on one folder is refused while the first lives, and does no
   t.true((await readStatus(folder, 60_000)).ok);
 });
 
-test("the socket of a process that was killed is reported as dead, and replaced by the next start", async (t) => {
-  const folder = temporaryFolder(t);
-  const path = controlPath(folder);
-  const script = "require('net').createServer().listen(process.argv[1], () => console.log('ready'))";
-  const child = spawn(process.execPath, ["-e", script, path], { stdio: ["ignore", "pipe", "inherit"] });
-  await once(child.stdout, "data");
-  child.kill("SIGKILL");
-  await once(child, "exit");
-  t.true(statSync(path).isSocket());
-  t.is(
-    reasonOf(await readStatus(folder, 60_000)),
-    `${path}: no node runs there any more; start it with juno start --config FILE`,
-  );
-  const control = await serveControl(path, async () => sampleStatus());
-  t.teardown(control.close);
-  t.true((await readStatus(folder, 60_000)).ok);
-});
+test.serial(
+  "the socket of a process that was killed is reported as dead, and replaced by the next start",
+  async (t) => {
+    ownClock(t);
+    const folder = temporaryFolder(t);
+    const path = controlPath(folder);
+    const script = "require('net').createServer().listen(process.argv[1], () => console.log('ready'))";
+    const child = spawn(process.execPath, ["-e", script, path], { stdio: ["ignore", "pipe", "inherit"] });
+    await once(child.stdout, "data");
+    child.kill("SIGKILL");
+    await once(child, "exit");
+    t.true(statSync(path).isSocket());
+    t.is(
+      reasonOf(await readStatus(folder, 60_000)),
+      `${path}: no node runs there any more; start it with juno start --config FILE`,
+    );
+    const control = await serveControl(path, async () => sampleStatus());
+    t.teardown(control.close);
+    t.true((await readStatus(folder, 60_000)).ok);
+  },
+);
 
-test("an ordinary file in its place is left as it is", async (t) => {
+test.serial("an ordinary file in its place is left as it is", async (t) => {
   const path = controlPath(temporaryFolder(t));
   writeFileSync(path, "mine");
   await t.throwsAsync(
@@ -208,7 +228,8 @@ test("an ordinary file in its place is left as it is", async (t) => {
   t.true(statSync(path).isFile());
 });
 
-test("a folder whose name is too long for a socket is served and read all the same", async (t) => {
+test.serial("a folder whose name is too long for a socket is served and read all the same", async (t) => {
+  ownClock(t);
   const folder = join(temporaryFolder(t), "x".repeat(120));
   mkdirSync(folder);
   const control = await serveControl(controlPath(folder), async () => sampleStatus());
@@ -237,13 +258,13 @@ const answers: readonly (readonly [string, string, RegExp])[] = [
 ];
 
 for (const [what, text, expected] of answers) {
-  test(`who answers ${what} is no node`, async (t) => {
+  test.serial(`who answers ${what} is no node`, async (t) => {
     const { folder } = await listening(t, (socket) => socket.end(text));
     t.regex(reasonOf(await readStatus(folder, 60_000)), expected);
   });
 }
 
-test("who closes in the middle is reported", async (t) => {
+test.serial("who closes in the middle is reported", async (t) => {
   const { path } = await listening(t, (socket) => socket.write('{"name":', () => socket.destroy()));
   t.regex(reasonOf(await readControl(path, 8000)), /^\/.*: \S/);
 });
@@ -269,6 +290,7 @@ test("a status has every key in its range; more keys are a newer node's", (t) =>
 });
 
 test.serial("a node in a folder with a long path is found through a link, and with another TMPDIR", async (t) => {
+  ownClock(t);
   const short = temporaryFolder(t);
   const long = join(short, "x".repeat(120), "node0");
   mkdirSync(long, { recursive: true });

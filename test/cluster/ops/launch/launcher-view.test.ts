@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { launcherView } from "../../../../cluster/ops/launch/launcher-view.ts";
 import type { Watched } from "../../../../cluster/ops/launch/node-polling.ts";
 import { supervise } from "../../../../cluster/ops/launch/supervisor.ts";
 import type { NodeStatus } from "../../../../cluster/status/node-status.ts";
+import { ownClock } from "../../../own-clock.ts";
 import { sampleStatus } from "../../sample-status.ts";
 import { capturedOutput } from "./captured-output.ts";
 
@@ -68,7 +68,8 @@ test("a reader of stdout that is slow holds the nodes until it has read", (t) =>
   t.deepEqual(holds, [true, false], "a closed view asks for nothing");
 });
 
-test("a line tells at once who is there and who leads; numbers alone wait their time", async (t) => {
+test.serial("a line tells at once who is there and who leads; numbers alone wait their time", async (t) => {
+  const clock = ownClock(t);
   const [one, two] = [await watchedNode(t, "node0"), await watchedNode(t, "node1")];
   const { shown, stderr } = view();
   const printed = () => stderr.text().trimEnd().split("\n");
@@ -76,20 +77,18 @@ test("a line tells at once who is there and who leads; numbers alone wait their 
   one.status = sampleStatus({ role: "leader", leader: 0 });
   two.status = sampleStatus({ name: "node1", commitIndex: 1300, appliedIndex: 1300 });
   shown.watch([one, two], false);
+  clock.jump(1000);
   two.status = sampleStatus({ name: "node1", commitIndex: 1400 });
   shown.watch([one, two], false);
   // A deposed leader that does not know yet: the newest term counts.
   two.status = sampleStatus({ name: "node1", role: "leader", term: 4 });
   shown.watch([one, two], false);
   shown.watch([one, two], true);
-  t.deepEqual(
-    printed().map((line) => line.replace(/[1-9]\d* commands/, "N commands")),
-    [
-      "juno  | starting: 0 of 2 nodes answer so far, commit index 0, 0 commands/s",
-      "juno  | 2 of 2 nodes answer, leader node0, term 3, commit index 1300, 0 commands/s",
-      "juno  | 2 of 2 nodes answer, leader node1, term 4, commit index 1400, N commands/s",
-    ],
-  );
+  t.deepEqual(printed(), [
+    "juno  | starting: 0 of 2 nodes answer so far, commit index 0, 0 commands/s",
+    "juno  | 2 of 2 nodes answer, leader node0, term 3, commit index 1300, 0 commands/s",
+    "juno  | 2 of 2 nodes answer, leader node1, term 4, commit index 1400, 100 commands/s",
+  ]);
 });
 
 test("a node that replays its log adds nothing to the rate, and a busy leader still leads", async (t) => {
@@ -150,13 +149,14 @@ test("64 nodes on 80 by 24: every kind of warning, the leader and failed nodes s
   );
 });
 
-test("the numbers are printed again when their time has come and they have changed", async (t) => {
+test.serial("the numbers are printed again when their time has come and they have changed", async (t) => {
+  const clock = ownClock(t);
   const one = await watchedNode(t, "node0");
   const { shown, stderr } = view(undefined, {}, 50);
   for (const commitIndex of [1, 2, 2, 3]) {
     one.status = sampleStatus({ commitIndex });
     shown.watch([one], false);
-    await sleep(60);
+    await clock.advance(60);
   }
   t.deepEqual(
     [...stderr.text().matchAll(/commit index (\d+)/g)].map(([, index]) => index),
@@ -164,14 +164,15 @@ test("the numbers are printed again when their time has come and they have chang
   );
 });
 
-test("on a terminal: the logs, then the table with what each node does, then what Ctrl-C does", async (t) => {
+test.serial("on a terminal: the logs, then the table with what each node does, then what Ctrl-C does", async (t) => {
+  const clock = ownClock(t);
   const [one, two] = [await watchedNode(t, "node0"), await watchedNode(t, "node1")];
   const { shown, stdout, stderr } = view({ columns: 60, rows: 24 }, { NO_COLOR: "1" });
   one.status = sampleStatus();
   shown.log(0, record);
   shown.log(1, "oops");
   shown.watch([one, two], false);
-  await sleep(100);
+  await clock.advance(100);
   const lines = stripVTControlCharacters(stdout.text()).replaceAll("\r", "").split("\n");
   t.regex(lines[0] ?? "", /^node0 \| \[.*\] INFO: hello$/);
   t.deepEqual(lines.slice(1), [

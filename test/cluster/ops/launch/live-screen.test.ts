@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import test from "ava";
 import { frame, linesFor, liveScreen } from "../../../../cluster/ops/launch/live-screen.ts";
+import { ownClock } from "../../../own-clock.ts";
 
 test("the first frame starts at the cursor, later ones go up by the lines of the table before", (t) => {
   t.is(frame(0, "", ["a", "b"]), "\u001b[?2026h\ra\u001b[K\nb\u001b[K\n\u001b[J\u001b[?2026l");
@@ -42,24 +42,25 @@ function played(writes: readonly string[]): string[] {
   return screen;
 }
 
-test("logs scroll above a table that stays, grows and shrinks; a burst is one draw", async (t) => {
+test.serial("logs scroll above a table that stays, grows and shrinks; a burst is one draw", async (t) => {
+  const clock = ownClock(t);
   const writes: string[] = [];
   const screen = liveScreen({ columns: 20, rows: 10, write: (text) => writes.push(text) > 0 });
   screen.table(["t1", "t2"]);
   for (const line of ["a", "b"]) screen.log(`${line}\n`);
-  await sleep(100);
+  await clock.advance(100);
   t.is(writes.length, 1);
   t.deepEqual(played(writes), ["a", "b", "t1", "t2"]);
   screen.log("c\n");
   screen.table(["u1", "u2", "u3"]);
-  await sleep(100);
+  await clock.advance(100);
   t.deepEqual(played(writes), ["a", "b", "c", "u1", "u2", "u3"]);
   screen.table(["v1"]);
   screen.log("d\n");
   screen.close();
   t.deepEqual(played(writes), ["a", "b", "c", "d", "v1"]);
   const { length } = writes;
-  await sleep(100);
+  await clock.advance(100);
   t.is(writes.length, length, "nothing is drawn after the close");
   t.true(stripVTControlCharacters(writes.at(-1) ?? "").endsWith("v1\n"));
 });

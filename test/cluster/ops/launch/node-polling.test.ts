@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { poll, type Watched } from "../../../../cluster/ops/launch/node-polling.ts";
 import { supervise } from "../../../../cluster/ops/launch/supervisor.ts";
@@ -6,6 +5,7 @@ import { controlPath } from "../../../../cluster/status/control-path.ts";
 import type { Wanted } from "../../../../cluster/status/node-status.ts";
 import { type Closable, serveControl } from "../../../../cluster/status/serve-control.ts";
 import { eventually } from "../../../eventually.ts";
+import { ownClock, steadyClock } from "../../../own-clock.ts";
 import { sampleStatus } from "../../sample-status.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
@@ -35,7 +35,8 @@ async function serve(
   return control;
 }
 
-test("each round keeps the last two answers; a node that stops to answer has none", async (t) => {
+test.serial("each round keeps the last two answers; a node that stops to answer has none", async (t) => {
+  const clock = steadyClock(t);
   const one = node(t);
   let term = 0;
   const control = await serve(t, one, async () => sampleStatus({ term: ++term }));
@@ -51,11 +52,12 @@ test("each round keeps the last two answers; a node that stops to answer has non
   await eventually("it is missed", () => one.status === undefined && one.before === undefined);
   await polling.end();
   const rounds = seen.length;
-  await sleep(100);
+  await clock.advance(100);
   t.is(seen.length, rounds, "no round after the end");
 });
 
-test("one that hangs costs the others no more than one round's time", async (t) => {
+test.serial("one that hangs costs the others no more than one round's time", async (t) => {
+  steadyClock(t);
   const [slow, quick] = [node(t), node(t)];
   await serve(t, slow, () => new Promise(() => undefined));
   await serve(t, quick, async () => sampleStatus());
@@ -67,7 +69,8 @@ test("one that hangs costs the others no more than one round's time", async (t) 
   await polling.end();
 });
 
-test("a node that stops to answer is busy, with its last status, until it answers again", async (t) => {
+test.serial("a node that stops to answer is busy, with its last status, until it answers again", async (t) => {
+  steadyClock(t);
   const one = node(t);
   let answer: () => Promise<object> = async () => sampleStatus({ term: 7 });
   await serve(t, one, () => answer());
@@ -82,7 +85,8 @@ test("a node that stops to answer is busy, with its last status, until it answer
   await polling.end();
 });
 
-test("a poll does not ask for the hash of the state, which may take long", async (t) => {
+test.serial("a poll does not ask for the hash of the state, which may take long", async (t) => {
+  steadyClock(t);
   const one = node(t);
   await serve(t, one, async (wanted) => (wanted === "brief" ? sampleStatus() : new Promise(() => undefined)));
   const polling = poll([one], 200, () => undefined);
@@ -91,7 +95,8 @@ test("a poll does not ask for the hash of the state, which may take long", async
   t.pass();
 });
 
-test("a node that is down is not asked, though something answers there", async (t) => {
+test.serial("a node that is down is not asked, though something answers there", async (t) => {
+  steadyClock(t);
   const one = node(t);
   let asked = 0;
   await serve(t, one, async () => {
@@ -107,7 +112,8 @@ test("a node that is down is not asked, though something answers there", async (
   t.deepEqual([asked, one.status], [0, undefined]);
 });
 
-test("a round is reported at once, and the end of a process begins the next one", async (t) => {
+test.serial("a round is reported at once, and the end of a process begins the next one", async (t) => {
+  steadyClock(t);
   const one = node(t);
   await serve(t, one, async () => sampleStatus());
   const terms: (number | undefined)[] = [];
@@ -119,7 +125,8 @@ test("a round is reported at once, and the end of a process begins the next one"
   t.deepEqual(terms, [3, undefined]);
 });
 
-test("the end does not wait for the pause between rounds", async (t) => {
+test.serial("the end does not wait for the pause between rounds", async (t) => {
+  ownClock(t);
   const polling = poll([], 3_600_000, () => undefined);
   await t.notThrowsAsync(polling.end());
 });

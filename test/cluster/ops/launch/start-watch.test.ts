@@ -4,6 +4,7 @@ import { isClusterReady, isLate, isQuorumLost } from "../../../../cluster/ops/la
 import { givenUpIn, givenUpLine } from "../../../../cluster/ops/launch/given-up.ts";
 import { createStartWatch, lookAtNodes } from "../../../../cluster/ops/launch/start-watch.ts";
 import type { NodeStatus } from "../../../../cluster/status/node-status.ts";
+import { ownClock } from "../../../own-clock.ts";
 import { statusesWith } from "../../sample-status.ts";
 
 const scale = 16;
@@ -66,7 +67,8 @@ test("the wait ends only if the nodes that were given up are needed for a quorum
   t.false(losesQuorum([...statusesWith(2, []), undefined, undefined], [2, 3]), "they were removed");
 });
 
-test("a cluster with a leader waits for a late node, but not for one that was given up", async (t) => {
+test.serial("a cluster with a leader waits for a late node, but not for one that was given up", async (t) => {
+  ownClock(t);
   const [a, b, c] = statusesWith(4, []);
   const statuses = [a, { ...b, role: "leader" } as const, c, undefined];
   t.false(await isClusterReady(waitWithout(4, []), statuses));
