@@ -4,7 +4,6 @@ import type { Post } from "../../../actors/mailbox.ts";
 import { createHistogram, durationsOf, observe } from "../../../cluster/status/histogram.ts";
 import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit-times.ts";
 import { clearQueue, createQueueTimes, watchQueue } from "../../../cluster/threads/queue-times.ts";
-import type { LogIndex } from "../../../wire/types.ts";
 
 // Only where a segment ends is looked at.
 const segment = (first: number, count: number) => ({ first, entries: { count } });
