@@ -64,12 +64,12 @@ export function ownClock(t: Owner): OwnClock {
 }
 
 /**
- * A clock that also moves by itself, for code that polls or retries. It moves at most one millisecond in each turn of
- * the event loop, so a slow or stopped thread reaches no timeout while it talks to itself.
+ * A clock that also moves by itself, for code that polls or retries. It moves at most `stepMs` in each turn of the
+ * event loop, so a slow or stopped thread reaches no timeout while it talks to itself.
  */
-export function steadyClock(t: Owner): OwnClock {
+export function steadyClock(t: Owner, stepMs = 1): OwnClock {
   const clock = ownClock(t);
-  const ticking = real.setInterval(clock.jump, 1, 1);
+  const ticking = real.setInterval(clock.jump, 1, stepMs);
   t.teardown(() => real.clearTimeout(ticking));
   return clock;
 }

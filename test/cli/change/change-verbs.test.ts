@@ -28,7 +28,8 @@ type Files = {
 };
 
 async function clusterWithFiles(t: ExecutionContext): Promise<Files> {
-  steadyClock(t);
+  // The verbs spend most of their time between polls, so this clock runs fast.
+  steadyClock(t, 5);
   const cluster = await startTestCluster(["honest", "honest", "honest", "honest"]);
   t.teardown(cluster.close);
   const dir = temporaryFolder(t);
