@@ -50,13 +50,15 @@ const checks: Readonly<Record<string, Check>> = {
   "0.2/cluster": async (t, dir) => {
     await checkReplay(dir, t);
     await auditCopies(t, dir);
-    const { bank, alice } = JSON.parse(read(dir, "expected.json"));
+    const { bank, alice, keyedIndex } = JSON.parse(read(dir, "expected.json"));
+    t.true(entriesIn(dir).length >= keyedIndex);
     t.regex(await query(t, dir, "std/money", `get purse[Unit(${bank}, "USD"), main(${alice})].amount`), /^73 for/);
   },
   "0.3/cluster": async (t, dir) => {
     await checkReplay(dir, t);
     await auditCopies(t, dir);
-    const { balance } = JSON.parse(read(dir, "expected.json"));
+    const { balance, keyedIndex } = JSON.parse(read(dir, "expected.json"));
+    t.true(entriesIn(dir).length >= keyedIndex);
     for (const backup of ["backup.sqlite", "backup-pruned.sqlite"])
       t.regex(await query(t, dir, "std/money", balance, backup), /^1234563 for/);
     const shown = {
@@ -85,6 +87,7 @@ const checks: Readonly<Record<string, Check>> = {
   "0.3/pruned": checkHashes,
   "0.3/sole": checkHashes,
   "0.4/cluster": async (t, dir) => {
+    t.is(entriesIn(dir).length, JSON.parse(read(dir, "expected.json")).callers.seller.index);
     await checkReplay(dir, t);
     await auditCopies(t, dir);
     await verifyAll(t, dir, {
@@ -102,7 +105,10 @@ const checks: Readonly<Record<string, Check>> = {
     await checkHashes(t, dir);
     await verifyAll(t, dir, { "receipt.json": /INV-4/ });
   },
-  "0.6/application": checkApplication,
+  "0.6/application": async (t, dir) => {
+    t.is(globSync(join(dir, "application*.mjs")).length, 3);
+    await checkApplication(t, dir);
+  },
   "0.6/history": async (t, dir) => {
     await checkHashes(t, dir);
     await verifyAll(t, dir, { "receipt.json": /INV-2/ });
@@ -122,7 +128,7 @@ const checks: Readonly<Record<string, Check>> = {
   "0.13/cluster": checkBooks,
   "0.14/cluster": async (t, dir) => {
     await checkBooks(t, dir);
-    t.like(JSON.parse(read(dir, "entries.json")).entries[0], { ok: true, command: "rules 7" });
+    t.like(entriesIn(dir)[0], { ok: true, command: "rules 7" });
     // Both keys of client0 have issued one currency, into one account.
     const { principal, key, former } = JSON.parse(read(dir, "members.json")).members[1];
     t.deepEqual([former, key === principal], [[principal], false]);
@@ -147,6 +153,10 @@ test("every release has a ledger, every saved ledger has a check, and the newest
   t.deepEqual([...new Set(Object.keys(checks).map(dirname))], versions);
   t.is(versions.at(-1), lastRelease.version);
 });
+
+function entriesIn(dir: string): unknown[] {
+  return JSON.parse(read(dir, "entries.json")).entries;
+}
 
 async function checkApplication(t: ExecutionContext, dir: string): Promise<void> {
   accepted(await loadForReplay(globSync(join(dir, "application*.mjs"))));
