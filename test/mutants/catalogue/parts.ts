@@ -144,7 +144,7 @@ export const partMutants: readonly Mutant[] = [
     name: "cuts-through-leader",
     breaks: "a follower that votes through the leader gets parts",
     file: "consensus/parts.ts",
-    find: " && !exchangesCertificates(state, node)",
+    find: "!exchangesCertificates(state, node) && ",
     replace: "",
     ...fixed,
   },
