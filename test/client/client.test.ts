@@ -1,10 +1,21 @@
 import test, { type ExecutionContext } from "ava";
 import { type ConnectOptions, connect, type JunoClient } from "../../client/client.ts";
+import { restMs } from "../../client/core/numbering.ts";
+import { tickMs } from "../../client/core/protocol.ts";
 import { StillPending } from "../../client/job.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { RequestId } from "../../wire/types.ts";
 import { eventually } from "../eventually.ts";
-import { type Manner, startTestCluster, type TestCluster, type TestValidator, testClient } from "./test-cluster.ts";
+import { ownClock } from "../own-clock.ts";
+import {
+  holdAnswers,
+  type Manner,
+  patientLimits,
+  startTestCluster,
+  type TestCluster,
+  type TestValidator,
+  testClient,
+} from "./test-cluster.ts";
 
 type Limits = NonNullable<ConnectOptions["limits"]>;
 
@@ -12,8 +23,24 @@ const fourHonest: readonly Manner[] = ["honest", "honest", "honest", "honest"];
 
 /** Short waits, so that repeats can be seen. */
 const quick: Limits = { minMs: 150, maxMs: 600 };
-/** For tests that count repeats: a loaded machine must not cause any. */
-const patient: Limits = { minMs: 60_000, maxMs: 60_000 };
+/** Spare validators are asked again soon after a kept one fails. */
+const sparing: Limits = { stuckMs: 250 };
+
+/** Takes the clock, and returns a function that lets time pass tick by tick: a client would excuse one long jump. */
+function tickingClock(t: ExecutionContext): (ms: number) => void {
+  const { jump } = ownClock(t);
+  return (ms) => {
+    for (let passed = 0; passed < ms; passed += tickMs) jump(tickMs);
+  };
+}
+
+async function dial(t: ExecutionContext, cluster: TestCluster, limits: Limits = {}): Promise<JunoClient> {
+  const { genesis, urls, clientKey } = cluster;
+  const options = { genesis, urls, client: testClient, secretSeed: clientKey.secretSeed };
+  const client = await connect({ ...options, limits: { ...patientLimits, ...limits } });
+  t.teardown(client.close);
+  return client;
+}
 
 async function setUp(
   t: ExecutionContext,
@@ -21,19 +48,8 @@ async function setUp(
   limits: Limits = {},
 ): Promise<{ cluster: TestCluster; client: JunoClient }> {
   const cluster = await startTestCluster(manners);
-  const client = await connect({
-    genesis: cluster.genesis,
-    client: testClient,
-    secretSeed: cluster.clientKey.secretSeed,
-    urls: cluster.urls,
-    // These tests count messages: on a loaded machine any command may be late.
-    limits: { lateMs: Number.POSITIVE_INFINITY, ...limits },
-  });
-  t.teardown(async () => {
-    await client.close();
-    await cluster.close();
-  });
-  return { cluster, client };
+  t.teardown(cluster.close);
+  return { cluster, client: await dial(t, cluster, limits) };
 }
 
 function textOf(receipt: { readonly outcome: Uint8Array }): string {
@@ -73,9 +89,14 @@ test("a command goes to one validator only, and f+1 validators answer", async (t
 test("one liar of four changes nothing and is identified", async (t) => {
   const { cluster, client } = await setUp(t, ["lying", "honest", "honest", "honest"]);
   await allConnected(client);
-  at(cluster, 1).delayMs = 30;
-  at(cluster, 2).delayMs = 30;
-  const receipt = await client.send("CreateAccount Acct1");
+  const release = holdAnswers([at(cluster, 1), at(cluster, 2)]);
+  const waiting = client.send("CreateAccount Acct1");
+  await eventually("the command", () => cluster.log.length === 1);
+  // The next result needs the liar's answer, so the client has read the lie by then.
+  at(cluster, 0).manner = "honest";
+  await client.send("ObserveAccounts");
+  release();
+  const receipt = await waiting;
   t.is(textOf(receipt), 'Created Account: "Acct1"');
   t.false(receipt.nodes.some((node) => Number(node) === 1));
   t.is(client.status().validators.find(({ id }) => id === 1)?.disagreed, 1);
@@ -84,8 +105,7 @@ test("one liar of four changes nothing and is identified", async (t) => {
 test("two liars of four, more than f, are believed", async (t) => {
   const { cluster, client } = await setUp(t, ["lying", "lying", "honest", "honest"]);
   await allConnected(client);
-  at(cluster, 2).delayMs = 200;
-  at(cluster, 3).delayMs = 200;
+  holdAnswers(cluster.validators.slice(2));
   t.is(textOf(await client.send("CreateAccount Acct1")), "whatever you like to hear");
 });
 
@@ -96,31 +116,38 @@ for (const [manner, reason] of [
   test(`a ${manner} validator is refused: ${reason}`, async (t) => {
     const { cluster, client } = await setUp(t, [manner, "honest", "honest", "honest"]);
     await allConnected(client);
-    for (const validator of cluster.validators.slice(1)) validator.delayMs = 30;
-    const receipt = await client.send("CreateAccount Acct1");
+    const release = holdAnswers(cluster.validators.slice(1));
+    const waiting = client.send("CreateAccount Acct1");
+    await eventually("the refusal", () => client.status().rejected[reason]);
+    release();
+    const receipt = await waiting;
     t.false(receipt.nodes.some((node) => Number(node) === 1));
     t.is(client.status().rejected[reason], 1);
   });
 }
 
-test("if the first validator drops commands, another one is chosen after one timeout", async (t) => {
-  const { cluster, client } = await setUp(t, ["deaf", "honest", "honest", "honest"], quick);
+test.serial("if the first validator drops commands, another one is chosen after one timeout", async (t) => {
+  const passTime = tickingClock(t);
+  const { cluster, client } = await setUp(t, ["deaf", "honest", "honest", "honest"], { minMs: 1000 });
   // A client would stay with a leader.
   for (const validator of cluster.validators) validator.leader = undefined;
   await allConnected(client);
-  t.is(textOf(await client.send("CreateAccount Acct1")), 'Created Account: "Acct1"');
-  const { repeated, preferred } = client.status();
-  t.true(repeated >= 1);
-  t.not(preferred, 1);
-  const before = at(cluster, 0).commands;
+  const waiting = client.send("CreateAccount Acct1");
+  await eventually("the command", () => at(cluster, 0).commands === 1);
+  passTime(1000 - tickMs);
+  t.like(client.status(), { repeated: 0, preferred: 1 });
+  passTime(tickMs);
+  t.like(client.status(), { repeated: 1, preferred: 2 });
+  t.is(textOf(await waiting), 'Created Account: "Acct1"');
+  await eventually("the repeat", () => at(cluster, 0).commands === 2);
   t.is(textOf(await client.send("CreateAccount Acct2")), 'Created Account: "Acct2"');
-  t.is(at(cluster, 0).commands, before);
+  t.is(at(cluster, 0).commands, 2);
 });
 
-test("commands go to the leader that f+1 validators name, although the quickest one claims to lead", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, patient);
+test("commands go to the leader that f+1 validators name, although another one claims to lead", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest);
   await allConnected(client);
-  for (const i of [1, 2, 3]) Object.assign(at(cluster, i), { leader: 3, delayMs: 10 * i });
+  for (const i of [1, 2, 3]) at(cluster, i).leader = 3;
   await client.send("CreateAccount Acct0");
   await eventually("the preference for validator 3", () => client.status().preferred === 3);
   const before = at(cluster, 2).commands;
@@ -129,7 +156,7 @@ test("commands go to the leader that f+1 validators name, although the quickest 
 });
 
 test("answers without a trailer count, and nodes that name no leader take turns", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const { cluster, client } = await setUp(t, fourHonest);
   await allConnected(client);
   for (const validator of cluster.validators) validator.leader = undefined;
   t.is(textOf(await client.send("CreateAccount Acct1")), 'Created Account: "Acct1"');
@@ -162,14 +189,22 @@ test("a command repeated to all takes effect once, and its recorded answer count
   t.is(Number(receipt.index), 1);
 });
 
-test("commands wait until enough validators for an agreement are connected", async (t) => {
+test.serial("commands wait until enough validators for an agreement are connected", async (t) => {
+  const passTime = tickingClock(t);
   const { cluster, client } = await setUp(t, fourHonest);
+  await allConnected(client);
+  await client.send("ObserveAccounts");
   await Promise.all([0, 1, 2].map((i) => at(cluster, i).listener.close()));
   await eventually(
     "one remaining connection",
     () => client.status().validators.filter(({ connected }) => connected).length === 1,
   );
-  const error = await t.throwsAsync(client.send("CreateAccount Acct1", { signal: AbortSignal.timeout(350) }), {
+  const abort = new AbortController();
+  const waiting = client.send("CreateAccount Acct1", { signal: abort.signal });
+  passTime(1000);
+  await new Promise(setImmediate);
+  abort.abort();
+  const error = await t.throwsAsync(waiting, {
     instanceOf: StillPending,
     message: "cancelled before anything was sent",
   });
@@ -178,18 +213,17 @@ test("commands wait until enough validators for an agreement are connected", asy
 });
 
 test("an absent validator costs only a short wait at the start", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const cluster = await startTestCluster(fourHonest);
+  t.teardown(cluster.close);
   await at(cluster, 0).listener.close();
+  const client = await dial(t, cluster);
   const receipt = await client.send("CreateAccount Acct1");
   t.is(receipt.nodes.length, 2);
   t.is(client.status().repeated, 0);
 });
 
 test("pending commands are sent again on a new connection at once", async (t) => {
-  const { cluster, client } = await setUp(t, ["silent", "silent", "silent", "silent"], {
-    minMs: 60_000,
-    maxMs: 60_000,
-  });
+  const { cluster, client } = await setUp(t, ["silent", "silent", "silent", "silent"]);
   await allConnected(client);
   const waiting = client.send("CreateAccount Acct1");
   await eventually("a command", () => cluster.validators.some(({ commands }) => commands > 0));
@@ -230,17 +264,12 @@ test("an abort frees the request's place and names it, since it may still take e
   t.deepEqual(never?.requests, []);
 });
 
-test("request numbers ascend, across clients with the same key too", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest);
+test.serial("request numbers ascend, across clients with the same key too", async (t) => {
+  const passTime = tickingClock(t);
+  const { cluster, client } = await setUp(t, fourHonest, { restMs });
   const first = await client.send("CreateAccount Acct1");
-  const other = await connect({
-    genesis: cluster.genesis,
-    client: testClient,
-    secretSeed: cluster.clientKey.secretSeed,
-    urls: cluster.urls,
-  });
-  t.teardown(() => other.close());
-  const second = await other.send("CreateAccount Acct2");
+  const second = await (await dial(t, cluster)).send("CreateAccount Acct2");
+  passTime(restMs + tickMs);
   const third = await client.send("CreateAccount Acct3");
   t.true(first.request < second.request && second.request < third.request);
 });
@@ -271,7 +300,7 @@ test("many commands go out in a message each", async (t) => {
 
 for (const batched of [true, false]) {
   test(`a flood ${batched ? "in batches" : "one by one"} never has more under way than the limit, and settles all`, async (t) => {
-    const { client } = await setUp(t, fourHonest, { ...patient, requestsMax: 100 });
+    const { client } = await setUp(t, fourHonest, { requestsMax: 100 });
     const settled: RequestId[] = [];
     let most = 0;
     const payloads = function* () {
@@ -288,8 +317,7 @@ for (const batched of [true, false]) {
   });
 }
 
-// Next to the other tests, the first command may take so long that the client asks for its numbers again.
-test.serial("commands of separate calls go out together", async (t) => {
+test("commands of separate calls go out together", async (t) => {
   const { client } = await setUp(t, fourHonest);
   await client.send("CreateAccount Acct1");
   const receipts = Array.from({ length: 100 }, () => client.send("ObserveAccount Acct1"));
@@ -302,8 +330,9 @@ test("a command sent during a flood does not wait for the flood's end", async (t
   const { client } = await setUp(t, fourHonest, { requestsMax: 200 });
   let done = 0;
   const payloads = Array.from({ length: 3000 }, () => "transfer(Acct1->Acct2, 1%1)");
-  const flood = client.flood(payloads, { batched: true, onReceipt: () => done++ });
-  await eventually("an answer", () => done > 0);
+  const begun = Promise.withResolvers<number>();
+  const flood = client.flood(payloads, { batched: true, onReceipt: () => begun.resolve(++done) });
+  await begun.promise;
   await client.send("CreateAccount Acct1");
   t.true(done < 3000, `${done}`);
   await flood;
@@ -339,8 +368,12 @@ test("closing gives up pending commands and refuses new ones", async (t) => {
 
 test("an abort signal and closing the client end the wait for a query", async (t) => {
   // These validators answer no queries.
-  const { client } = await setUp(t, fourHonest);
-  await t.throwsAsync(client.query("a", { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+  const { cluster, client } = await setUp(t, fourHonest);
+  const abort = new AbortController();
+  const asked = client.query("a", { signal: abort.signal });
+  await eventually("the query, after the question for numbers", () => (at(cluster, 0).frames.query ?? 0) > 1);
+  abort.abort();
+  await t.throwsAsync(asked, { name: "AbortError" });
   await t.throwsAsync(client.query("a", { signal: AbortSignal.abort(new Error("no")) }), { message: "no" });
   const waiting = t.throwsAsync(client.query("a"), { message: "the client is closed" });
   await client.close();
@@ -390,7 +423,7 @@ for (const [fault, begin] of [
   ["ends", (one: TestValidator) => one.listener.close()],
 ] as const) {
   test(`in a busy cluster f+1 validators answer; if one of them ${fault}, the spare ones do`, async (t) => {
-    const { cluster, client } = await setUp(t, fourHonest, patient);
+    const { cluster, client } = await setUp(t, fourHonest, sparing);
     const { kept, spare } = await untilSpare(cluster, client);
     t.deepEqual(
       spare.map(({ mode }) => mode),
@@ -406,7 +439,7 @@ for (const [fault, begin] of [
 }
 
 test("a spare leader answers again once a validator names another leader", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const { cluster, client } = await setUp(t, fourHonest);
   const { kept } = await untilSpare(cluster, client);
   // Otherwise the client may choose spare nodes again.
   for (const validator of [kept, at(cluster, 3)]) validator.isBusy = false;
@@ -417,7 +450,7 @@ test("a spare leader answers again once a validator names another leader", async
 });
 
 test("a client stays with a spare leader that ignores commands, and gets its results through followers", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, { ...patient, lateMs: 1 });
+  const { cluster, client } = await setUp(t, fourHonest, { ...sparing, lateMs: 1 });
   await untilSpare(cluster, client);
   for (const validator of [at(cluster, 2), at(cluster, 3)]) validator.isBusy = false;
   Object.assign(at(cluster, 0), { manner: "deaf" });
@@ -426,7 +459,7 @@ test("a client stays with a spare leader that ignores commands, and gets its res
 });
 
 test("a client of a cluster that is not busy calls nobody spare", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const { cluster, client } = await setUp(t, fourHonest);
   await allConnected(client);
   for (const name of ["Acct1", "Acct2", "Acct3"]) await client.send(`CreateAccount ${name}`);
   t.deepEqual(

@@ -2,8 +2,9 @@
 import test, { type ExecutionContext } from "ava";
 import { type ConnectOptions, connect } from "../../client/client.ts";
 import type { InForce } from "../../wire/configuration.ts";
+import { eventually } from "../eventually.ts";
 import { change, replace } from "./change-members.ts";
-import { startTestCluster, type TestCluster, testClient } from "./test-cluster.ts";
+import { patientLimits, startTestCluster, type TestCluster, testClient } from "./test-cluster.ts";
 
 async function clusterOf(t: ExecutionContext, nodes = 4): Promise<TestCluster> {
   const cluster = await startTestCluster(Array.from({ length: nodes }, () => "honest" as const));
@@ -13,7 +14,7 @@ async function clusterOf(t: ExecutionContext, nodes = 4): Promise<TestCluster> {
 
 async function clientOf(t: ExecutionContext, cluster: TestCluster, more: Partial<ConnectOptions> = {}) {
   const { genesis, clientKey, urls } = cluster;
-  const limits = { minMs: 150, maxMs: 600 };
+  const limits = { ...patientLimits, minMs: 150, maxMs: 600 };
   const client = await connect({
     ...{ genesis, client: testClient, secretSeed: clientKey.secretSeed, urls, limits },
     ...more,
@@ -21,8 +22,6 @@ async function clientOf(t: ExecutionContext, cluster: TestCluster, more: Partial
   t.teardown(client.close);
   return client;
 }
-
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 test("a client with the genesis finds validators that all came later, if it knows one of them", async (t) => {
   const cluster = await clusterOf(t);
@@ -35,7 +34,7 @@ test("a client with the genesis finds validators that all came later, if it know
   const client = await clientOf(t, cluster, { urls, configuration: { newest: undefined, onChange } });
   const { nodes } = await client.send("CreateAccount Acct1");
   t.true(nodes.every((node) => node > 4));
-  while (stored.length < 8) await pause(20);
+  await eventually("eight stored changes", () => stored.length >= 8);
   t.deepEqual(stored.at(-1), cluster.changes.newest());
   const dialed = client.status().validators.map(({ id }) => id);
   t.deepEqual(dialed.sort(), [5, 6, 7, 8]);
@@ -51,7 +50,7 @@ test("a command under way is settled by the validators that replace silent ones"
   for (const validator of cluster.validators.slice(1)) validator.manner = "silent";
   const client = await clientOf(t, cluster);
   const sent = client.send("CreateAccount Acct1");
-  await Promise.race([sent, new Promise((resolve) => setTimeout(resolve, 300))]);
+  await eventually("the command", () => cluster.log.length === 1);
   await replace(cluster, 2);
   await replace(cluster, 3);
   const { nodes } = await sent;
@@ -70,18 +69,15 @@ test("a client follows the changes that present validators confirm, and stops if
   const stored: InForce[] = [];
   const onChange = (newest: InForce) => stored.push(newest);
   const client = await clientOf(t, cluster, { configuration: { newest: undefined, onChange } });
-  while (stored.length === 0) await pause(20);
+  await eventually("a stored change", () => stored.length > 0);
   t.deepEqual(stored, [cluster.changes.newest()]);
   t.truthy(await client.send("CreateAccount Acct1"));
 
   second.otherChanges = forged;
   const deceived = await clientOf(t, cluster);
-  const error = await t.throwsAsync(async () => {
-    for (;;) {
-      await deceived.send("ObserveAccount Acct1");
-      await pause(20);
-    }
-  });
+  const error = await t.throwsAsync(
+    eventually("the conflict", () => deceived.send("ObserveAccount Acct1").then(() => false)),
+  );
   t.is(error?.name, "ConflictingChanges");
   t.regex(error?.message ?? "", /two different changes.*entry 10 with hash .*entry 10 with hash/);
 });

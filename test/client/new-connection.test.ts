@@ -1,14 +1,14 @@
 import test from "ava";
 import { connect } from "../../client/client.ts";
 import { eventually } from "../eventually.ts";
-import { startTestCluster, testClient } from "./test-cluster.ts";
+import { patientLimits, startTestCluster, testClient } from "./test-cluster.ts";
 
 test("a new connection carries all earlier commands before a later one, although the old one had carried them", async (t) => {
   const { genesis, urls, clientKey, validators, close } = await startTestCluster(["honest"]);
   t.teardown(close);
   const validator = validators[0] ?? t.fail();
   // Two commands are then too much to repeat when the connection opens, and each tick repeats only one.
-  const limits = { chunkBytesMax: 1, chunkRequestsMax: 1, minMs: 600_000, maxMs: 600_000, lateMs: 600_000 };
+  const limits = { ...patientLimits, chunkBytesMax: 1, chunkRequestsMax: 1 };
   await using client = await connect({ genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, limits });
   await client.send("CreateAccount first");
   validator.manner = "deaf";

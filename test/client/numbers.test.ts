@@ -2,13 +2,16 @@
 import test, { type ExecutionContext } from "ava";
 import { connect, type JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
-import { startTestCluster, type TestCluster, testClient } from "./test-cluster.ts";
+import { patientLimits, startTestCluster, type TestCluster, testClient } from "./test-cluster.ts";
 
 const rightNow = Date.now;
 
-/** By default, a loaded machine causes no repeats. */
-function dial(t: ExecutionContext, { genesis, urls, clientKey }: TestCluster, repeatMs = 60_000): Promise<JunoClient> {
-  const limits = { minMs: repeatMs, maxMs: repeatMs, lateMs: Number.POSITIVE_INFINITY };
+function dial(
+  t: ExecutionContext,
+  { genesis, urls, clientKey }: TestCluster,
+  repeatMs = patientLimits.minMs,
+): Promise<JunoClient> {
+  const limits = { ...patientLimits, minMs: repeatMs, maxMs: repeatMs };
   const client = connect({ genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, limits });
   t.teardown(async () => (await client).close());
   return client;

@@ -4,6 +4,9 @@
  * Changes of the configuration take effect at once.
  */
 
+import { scaledLimits } from "../../client/client.ts";
+import type { Limits } from "../../client/core/state.ts";
+import { timeoutScaleMax } from "../../config/settings/setting.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
@@ -45,8 +48,8 @@ export type Manner = "honest" | "silent" | "deaf" | "lying" | "forging" | "meddl
 export type TestValidator = {
   readonly id: number;
   manner: Manner;
-  /** Milliseconds until it answers. */
-  delayMs: number;
+  /** Its answers to commands wait here while this is defined: see `holdAnswers`. */
+  held: (() => void)[] | undefined;
   /** Frames that came, by kind. */
   readonly frames: Record<string, number>;
   /** The leader that it names. Without one it sends no trailer. */
@@ -85,8 +88,8 @@ export type TestCluster = {
 };
 
 const limits = {
-  handshakeMs: 5000,
-  frameMs: 5000,
+  handshakeMs: 600_000,
+  frameMs: 600_000,
   frameBytesMax,
   queueBytesMax: 64 * 1024 * 1024,
   queueFramesMax: 65_536,
@@ -94,6 +97,24 @@ const limits = {
 };
 
 export const testClient = 7 as ClientId;
+
+/** With these, no slow machine makes a client repeat a command, ask for its numbers again, or drop a connection. */
+export const patientLimits: Limits = {
+  ...scaledLimits(timeoutScaleMax),
+  minMs: 600_000,
+  maxMs: 600_000,
+  lateMs: Number.POSITIVE_INFINITY,
+};
+
+/** These validators answer no command until the returned function is called. */
+export function holdAnswers(validators: readonly TestValidator[]): () => void {
+  const held: (() => void)[] = [];
+  for (const validator of validators) validator.held = held;
+  return () => {
+    for (const validator of validators) validator.held = undefined;
+    for (const send of held.splice(0)) send();
+  };
+}
 
 /** Starts one validator for each manner; ids count from 1. */
 export async function startTestCluster(manners: readonly Manner[]): Promise<TestCluster> {
@@ -167,7 +188,7 @@ async function startValidator(world: World, id: number, manner: Manner, key: Key
   const validator: TestValidator = {
     id,
     manner,
-    delayMs: 0,
+    held: undefined,
     leader: 1,
     isBusy: false,
     mode: "alone",
@@ -260,8 +281,8 @@ function answer(world: World, member: Member, results: readonly Result[], tags: 
     if (validator.frames.hello === undefined) early.push(frame);
     for (const connection of connections) connection.send(frame);
   };
-  if (validator.delayMs > 0) setTimeout(send, validator.delayMs);
-  else send();
+  if (validator.held === undefined) send();
+  else validator.held.push(send);
 }
 
 function response(

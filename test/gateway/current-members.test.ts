@@ -12,6 +12,7 @@ import { json, type RawCall, type ServedRoute } from "../../gateway/http/route.t
 /** Its client is closed, as while the gateway stops. */
 const closed = {
   progress: () => ({}),
+  timeoutScale: 1,
   askMembersIndex: () => Promise.reject(new Error("the client is closed")),
 } as unknown as MemberSource;
 

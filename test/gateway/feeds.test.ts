@@ -1,11 +1,12 @@
 /** Filtered feeds over real HTTP, from a log that the test writes and prunes, with connections that break. */
 
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { mock } from "node:test";
 import { Worker } from "node:worker_threads";
 import test, { type ExecutionContext } from "ava";
 import { nobody } from "../../gateway/callers/callers.ts";
 import { serve } from "../../gateway/http/server.ts";
+import { positionMs } from "../../gateway/limits.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/replica/routes/log-routes.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
@@ -19,8 +20,8 @@ import { keyedLedger } from "../state-machine/keyed-ledger.ts";
 
 const hash = new Uint8Array(32) as Digest;
 
-/** An entry's command is the number of its client. */
-async function logOf(t: ExecutionContext, searchMs = 0) {
+/** An entry's command is the number of its client. `onSearch` gets the first index of each search in a chunk. */
+async function logOf(t: ExecutionContext, onSearch?: (from: number) => Promise<void>) {
   const folder = temporaryFolder();
   const results = openResults(join(folder.path, "results.sqlite"), hash);
   const listeners = new Set<() => void>();
@@ -42,7 +43,7 @@ async function logOf(t: ExecutionContext, searchMs = 0) {
     contracts: keyedLedger(newestRules).machine.contracts,
     entries: {
       write: async ({ first, commands }, from, { client }) => {
-        if (searchMs > 0) await sleep(searchMs);
+        await onSearch?.(from);
         const wanted = commands.flatMap(([own], row) => (own === client && first + row >= from ? first + row : []));
         return wanted.map((index) => ({ index, json: JSON.stringify({ index }) }));
       },
@@ -52,7 +53,7 @@ async function logOf(t: ExecutionContext, searchMs = 0) {
     address: { host: "127.0.0.1", port: 0 },
     guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [] },
     identify: async () => ({ ...nobody, scopes: "all" }),
-    idleMs: 5_000,
+    idleMs: 600_000,
     onAccess: () => undefined,
     routes,
     tls: undefined,
@@ -162,15 +163,27 @@ for (const [name, read] of Object.entries(readers)) {
     t.deepEqual(seen, wanted);
   });
 
-  test(`${name} goes on with a long search where its connection broke`, async (t) => {
-    const { url, append } = await logOf(t, 120);
+  test.serial(`${name} goes on with a long search where its connection broke`, async (t) => {
+    const searched: number[] = [];
+    const broken = Promise.withResolvers<void>();
+    // Each chunk takes so long that the stream reports its position.
+    mock.method(performance, "now", () => searched.length * positionMs);
+    t.teardown(() => mock.reset());
+    const { url, append } = await logOf(t, async (from) => {
+      searched.push(from);
+      if (from > 512) await broken.promise;
+    });
     const wire = await wireTo(t, url);
     for (let chunk = 0; chunk < 4; chunk++) append(...Array(256).fill(0));
     append(1);
     const seen = read(t, wire.url, 1);
     for (const index of [256, 512]) await wire.hasPosition(index);
+    await eventually("the third chunk", () => searched.length === 3);
     wire.cut();
+    await eventually("the next search", () => searched.length > 3);
+    broken.resolve();
     await until(seen, 1);
     t.deepEqual(seen, [1025]);
+    t.deepEqual(searched.slice(0, 4), [1, 257, 513, 513]);
   });
 }

@@ -16,7 +16,7 @@ function replicaAt(applied: number, isBehind = false) {
   const results = { last: applied };
   const replica = {
     written: { index: 0 },
-    timeoutScale: 1,
+    timeoutScale: 1000,
     results,
     progress: () => ({ applied: results.last, isReady: true, isBehind }),
     onNews: (listener: () => void) => {
@@ -81,7 +81,7 @@ test("a request stops waiting for a replica that a snapshot replaces, but not fo
       onNews: () => () => undefined,
       timeoutScale: 1,
     };
-    return waitForReplica(replica, () => ++looks > 4, 60_000, new AbortController().signal);
+    return waitForReplica(replica, () => ++looks > 4, 600_000, new AbortController().signal);
   };
   t.deepEqual([await keepsWaiting(false), await keepsWaiting(true)], [false, true]);
 });

@@ -21,7 +21,7 @@ async function served(
     address: { host: "127.0.0.1", port: 0 },
     guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [] },
     identify: async () => nobody,
-    idleMs: 5_000,
+    idleMs: 600_000,
     onAccess: () => undefined,
     routes: [route],
     tls: undefined,
@@ -42,6 +42,8 @@ async function ask({ address }: HttpServer, headers = {}): Promise<IncomingMessa
 
 test("a reader that stops reading costs little memory, and one that goes away ends its stream", async (t) => {
   const pieceBytes = 256 * 1024;
+  // The buffers of the system take some.
+  const bufferedBytesMax = 32 * 1024 * 1024;
   let sent = 0;
   let ended = 0;
   const server = await served(t, async () => ({
@@ -49,7 +51,7 @@ test("a reader that stops reading costs little memory, and one that goes away en
     type: "text/plain",
     content: (async function* () {
       try {
-        for (;;) {
+        while (sent * pieceBytes < 2 * bufferedBytesMax) {
           sent++;
           yield new Uint8Array(pieceBytes);
         }
@@ -59,12 +61,12 @@ test("a reader that stops reading costs little memory, and one that goes away en
     })(),
   }));
   const response = await ask(server);
-  await new Promise((resolve) => setTimeout(resolve, 300));
-  // The rest is in the buffers of the system.
-  t.true(sent * pieceBytes < 32 * 1024 * 1024, `${sent} pieces were sent to nobody`);
-  const before = sent;
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  t.is(sent, before);
+  await eventually("a stream that stands still while the server answers another request", async () => {
+    const before = sent;
+    await (await ask(server, { Host: "foreign.example" })).toArray();
+    return sent === before;
+  });
+  t.true(sent * pieceBytes < bufferedBytesMax, `${sent} pieces were sent to nobody`);
   response.destroy();
   await eventually("the stream's end", () => ended === 1 && server.streams() === 0);
 });
@@ -105,7 +107,8 @@ test("more streams than the limit are refused; a handler that throws is a 500 an
   t.is((await ask(failing)).statusCode, 200);
 });
 
-test("a caller that sends its whole body before it reads gets its refusal", async (t) => {
+// Serial, since the server waits only some seconds for each part of the body.
+test.serial("a caller that sends its whole body before it reads gets its refusal", async (t) => {
   const { address } = await served(t, async () => plainText(""));
   const socket = connect(address).on("error", () => undefined);
   const body = "x".repeat(20_000_000);

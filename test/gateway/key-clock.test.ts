@@ -1,6 +1,6 @@
 /** Keys age by the gateway's running time, whatever the machine's clock says. The hook gives this file a process of its own. */
 import { DatabaseSync } from "node:sqlite";
-import { setTimeout as sleep } from "node:timers/promises";
+import { mock } from "node:test";
 import test, { type ExecutionContext } from "ava";
 import { closeKeys, keysFileIn, openKeys, readNote, writeNote } from "../../gateway/commands/keys.ts";
 import { expireMs } from "../../gateway/limits.ts";
@@ -18,6 +18,7 @@ function shiftClock(days: number): void {
 
 test.afterEach.always(() => {
   Date.now = now;
+  mock.reset();
 });
 
 function folderOf(t: ExecutionContext): string {
@@ -26,9 +27,10 @@ function folderOf(t: ExecutionContext): string {
   return folder.path;
 }
 
-test.serial("no jump of the clock, at a write, in a run or at a start, forgets a fresh key", async (t) => {
+test.serial("no jump of the clock, at a write, in a run or at a start, forgets a fresh key", (t) => {
   const folder = folderOf(t);
   const written: string[] = [];
+  mock.timers.enable({ apis: ["setInterval"] });
   for (const atStart of [0, 2, -2, -20_000, 0]) {
     shiftClock(atStart);
     const keys = openKeys(folder, limits);
@@ -37,7 +39,7 @@ test.serial("no jump of the clock, at a write, in a run or at a start, forgets a
       written.push(`${written.length}`);
       writeNote(keys, `${written.length - 1}`, "result", "paid");
     }
-    if (written.length === 3) await sleep(expireMs + 50);
+    mock.timers.tick(expireMs);
     t.deepEqual(new Set(written.map((key) => readNote(keys, key, "result"))), new Set(["paid"]));
     closeKeys(keys);
   }

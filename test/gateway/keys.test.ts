@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { holdAnswers } from "../client/test-cluster.ts";
 import { eventually } from "../eventually.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
@@ -121,10 +122,14 @@ test("a gateway that stops lets a request finish, and answers one without a resu
       ["honest", 200],
       ["silent", 202],
     ] as const) {
-      Object.assign(validator, { manner, delayMs: 300, commands: 0 });
+      Object.assign(validator, { manner, commands: 0 });
+      const release = holdAnswers([validator]);
       const answer = post("/v1/commands?wait=60", "ObserveAccounts");
       await eventually("the command", () => validator.commands > 0);
-      await restart();
+      const restarted = restart();
+      await new Promise(setImmediate);
+      release();
+      await restarted;
       t.is((await answer).status, status);
     }
   }

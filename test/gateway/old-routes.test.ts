@@ -1,8 +1,8 @@
 /** Requests as programs of the original Juno send them. */
-import { gatewayTo, jsonIn, testWithoutToken } from "./running-gateway.ts";
+import { gatewayTo, jsonIn, patientEnv, testWithoutToken } from "./running-gateway.ts";
 
 testWithoutToken("the original Juno's requests have its answers, with real log indexes", async (t) => {
-  const { post } = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
+  const { post } = await gatewayTo(t, ["honest", "honest", "honest", "honest"], {}, patientEnv);
   const digest = { hash: "myhash", key: "string" };
   const ask = async (path: string, payload: object) =>
     jsonIn(await post(`/api/juno/v1/${path}`, JSON.stringify({ payload, digest })));
@@ -33,7 +33,7 @@ testWithoutToken("the original Juno's requests have its answers, with real log i
 testWithoutToken(
   "amounts are exact, bodies are UTF-8 whatever they declare, and a mistaken request sends nothing",
   async (t) => {
-    const { ask, post } = await gatewayTo(t, ["honest"]);
+    const { ask, post } = await gatewayTo(t, ["honest"], {}, patientEnv);
     const send = async (path: string, payload: string, headers = {}, encoding: BufferEncoding = "utf8") =>
       jsonIn(
         await ask("POST", `/api/juno/v1/${path}`, { body: Buffer.from(`{"payload":${payload}}`, encoding), headers }),
@@ -55,7 +55,7 @@ testWithoutToken(
     await send("accounts/create", '{"account":"José"}', latin);
     await send("accounts/adjust", '{"account":"José","amount":12345678901234567.89}', latin);
     await send("cmd/batch", JSON.stringify({ cmds: ['{"account":"José","amount":2e-2}'] }), latin);
-    t.like(jsonIn(await post("/v1/commands", "ObserveAccount José")), {
+    t.like(jsonIn(await post("/v1/commands?wait=60", "ObserveAccount José")), {
       index: 4,
       text: "Just (1234567890123456791 % 100)",
     });

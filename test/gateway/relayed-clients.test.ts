@@ -13,13 +13,13 @@ import { signCommand, signGreeting } from "../../sdk/sign.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { NodeId } from "../../wire/types.ts";
-import { testClient } from "../client/test-cluster.ts";
-import { gatewayTo } from "./running-gateway.ts";
+import { startTestCluster, testClient } from "../client/test-cluster.ts";
 
 const engine = await loadEngine("openssl");
 
 test("greetings to former or silent validators do not hold up a client's later commands", async (t) => {
-  const { cluster } = await gatewayTo(t, ["silent", "silent", "honest", "honest"]);
+  const cluster = await startTestCluster(["silent", "silent", "honest", "honest"]);
+  t.teardown(cluster.close);
   const { genesis, clientKey, urls } = cluster;
   const id = clusterIdOf(sha256, genesis);
   const client = { nodes: urls.map((url, i) => (typeof url === "string" ? { id: i + 1, url } : url)) };
@@ -31,7 +31,7 @@ test("greetings to former or silent validators do not hold up a client's later c
     client: testClient,
     sign: async (message: Uint8Array) => engine.sign(message, clientKey.secretSeed),
   };
-  const envelope = await signCommand(id, signer, Date.now() * 1000, Buffer.from("CreateAccount A"));
+  const envelope = await signCommand(id, signer, 1, Buffer.from("CreateAccount A"));
   const command = readEnvelope(id, Buffer.from(envelope).toString("base64"));
   if (command === undefined) return t.fail("not a command");
   const greeting = async (node: number) => [node as NodeId, await signGreeting(id, signer, node as NodeId)] as const;

@@ -102,7 +102,7 @@ test("entries before the first stored one are gone, and the answer names the fir
     };
     const search = new URLSearchParams(path.endsWith("proof") ? {} : { from: String(from) });
     const route = routes.find((one) => one.path === path);
-    const answer = await route?.handle({ ...call, search, signal: AbortSignal.timeout(10_000) });
+    const answer = await route?.handle({ ...call, search, signal: new AbortController().signal });
     return {
       status: answer?.status,
       body: typeof answer?.content === "string" ? JSON.parse(answer.content) : undefined,
@@ -125,7 +125,7 @@ test("entries before the first stored one are gone, and the answer names the fir
     bytes: new Uint8Array(0),
     search: new URLSearchParams({ from: "5" }),
   };
-  const stream = (await routes[0]?.handle({ ...call, signal: AbortSignal.timeout(10_000) }))?.content;
+  const stream = (await routes[0]?.handle({ ...call, signal: new AbortController().signal }))?.content;
   const page = ask("/v1/entries", 5);
   await setImmediate();
   while (results.prune(22 as LogIndex));

@@ -4,6 +4,8 @@ import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
 import { knowsUsers } from "../../config/gateway-token.ts";
+import type { Environment } from "../../config/settings/layers.ts";
+import { timeoutScaleMax } from "../../config/settings/setting.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { temporaryFolder, writeClientFiles } from "../cli/juno-process.ts";
 import { type Manner, startTestCluster, type TestCluster } from "../client/test-cluster.ts";
@@ -31,16 +33,20 @@ export type TestGateway = {
   readonly restart: (changes?: Partial<GatewayConfig["gateway"]>) => Promise<void>;
 };
 
-/** Declares a test that uses a gateway without a token. */
+/** Declares a test that uses a gateway without a token. It is serial, so that no other test holds up the gateway's thread. */
 export function testWithoutToken(title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  if (knowsUsers()) test(title, run);
+  if (knowsUsers()) test.serial(title, run);
   else test.skip(`${title} (skipped: only on Linux does a gateway answer without a token)`, run);
 }
+
+/** With it, a gateway refuses no command because the machine is slow. Its reads of the missing log wait as much longer. */
+export const patientEnv: Environment = { JUNO_CLIENT_TIMEOUT_SCALE: `${timeoutScaleMax}` };
 
 export async function gatewayTo(
   t: ExecutionContext,
   manners: readonly Manner[],
   changes: Partial<GatewayConfig["gateway"]> = {},
+  env: Environment = {},
 ): Promise<TestGateway> {
   const cluster = await startTestCluster(manners);
   t.teardown(cluster.close);
@@ -50,7 +56,7 @@ export async function gatewayTo(
   const data = join(dirname(client), "gateway");
   const start = async (more: Partial<GatewayConfig["gateway"]>) => {
     const own = { listen: "http://127.0.0.1:0", client, unsigned: true, data, flood: true, hosts: [], origins: [] };
-    const started = await startGateway({ gateway: { ...own, ...more }, node: [] }, { env: {}, onNote: t.log });
+    const started = await startGateway({ gateway: { ...own, ...more }, node: [] }, { env, onNote: t.log });
     if (!started.ok) throw new Error(started.reason);
     return started.value;
   };

@@ -90,7 +90,8 @@ testWithoutToken("a signing ledger copies its genesis and signer, and refuses ha
   const options = { signer: { client: testClient, sign }, genesis: JSON.parse(renderGenesis(cluster.genesis)) };
   const ledger = openLedger(url(), options);
   spoil(options);
-  t.true((await ledger.send("CreateAccount a")).ok);
+  // Without a signal, the SDK gives up after a minute.
+  t.true((await ledger.send("CreateAccount a", { signal: new AbortController().signal })).ok);
   await t.throwsAsync(ledger.send("CreateAccount \ud83e"), { message: /half of a surrogate pair/ });
 });
 
@@ -106,10 +107,10 @@ test("signCall and addSignature copy their genesis and keys", async (t) => {
   t.deepEqual(await thenSpoil([genesis, signed, pair] as const, (given) => addSignature(...given)), signed);
 });
 
-test("the SDK's requests, and their repeats, have the arguments of the call", async (t) => {
+test.serial("the SDK's requests, and their repeats, have the arguments of the call", async (t) => {
   const requests: string[] = [];
   const keys = new Set<unknown>([undefined]);
-  const server = createServer(async (request, response) => {
+  const server = createServer({ keepAliveTimeout: 0 }, async (request, response) => {
     requests.push(`${request.url} ${await readText(request)}`);
     const key = request.headers["idempotency-key"];
     response.writeHead(keys.has(key) ? 400 : 202).end("{}");

@@ -7,11 +7,11 @@ import { openGateway } from "../../sdk/http.ts";
 const server = `
 const { parentPort } = process.getBuiltinModule("node:worker_threads");
 let requests = 0;
-const server = process.getBuiltinModule("node:http").createServer((_, response) => response.end(String(++requests)));
+const server = process.getBuiltinModule("node:http").createServer({ keepAliveTimeout: 0 }, (_, response) => response.end(String(++requests)));
 server.listen(0, "127.0.0.1", () => parentPort.postMessage(server.address().port));
 parentPort.on("message", (closed) => {
   server.closeAllConnections();
-  setTimeout(() => (Atomics.store(closed, 0, 1), Atomics.notify(closed, 0)), 50);
+  setImmediate(() => (Atomics.store(closed, 0, 1), Atomics.notify(closed, 0)));
 });`;
 
 for (const method of ["GET", "POST"] as const) {
@@ -26,7 +26,7 @@ for (const method of ["GET", "POST"] as const) {
         for (let i = 0; i < 3; i++) await json("/");
         const closed = new Int32Array(new SharedArrayBuffer(4));
         worker.postMessage(closed);
-        Atomics.wait(closed, 0, 0, 30_000);
+        Atomics.wait(closed, 0, 0);
         t.is(await json("/", { method }), expected);
       }
     },

@@ -91,7 +91,7 @@ export type Race = {
 };
 
 /** Runs until the replica has the whole log or a snapshot, or for a virtual minute. */
-export function race({ members }: History, sources: readonly Source[]): Race {
+export function race({ members }: History, sources: readonly Source[], timeoutScale = 1): Race {
   const { hash, checks, origin } = members;
   const config = {
     hash,
@@ -102,6 +102,7 @@ export function race({ members }: History, sources: readonly Source[]): Race {
     snapshotFormat,
     reportPayload,
     bounds: simBounds,
+    timeoutScale,
   };
   const schedule = createSchedule();
   const run: Race = {
