@@ -264,7 +264,7 @@ test.serial("in a shared book, both owners sign an undo", async (t) => {
   const signAndSubmit = async (file: string): Promise<void> => {
     for (const words of [["sign"], ["sign", "--client", "2"], ["submit"]])
       t.like(await runJunoHere(["contract", ...words, file, "--dir", dir]), { code: 0 });
-    await reader.list({ atLeast: (await client.send("ObserveAccounts")).index });
+    await client.send("ObserveAccounts");
   };
   await must("account", book.name, "Bank", "--owner", "client2", "--cosigner", "client2", "--out", at("owner.json"));
   await signAndSubmit(at("owner.json"));

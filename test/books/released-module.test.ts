@@ -35,7 +35,7 @@ async function together(file: string, ...args: string[]): Promise<void> {
   await must(...args, "--cosigner", "client2", "--out", at(file));
   for (const id of ["0", "2"]) await juno("contract", "sign", at(file), "--client", id);
   await juno("contract", "submit", at(file));
-  await reader.list({ atLeast: (await client.send("ObserveAccounts")).index });
+  await client.send("ObserveAccounts");
 }
 
 test.serial("verbs read the books of the released module, and neither publish it nor write to it", async (t) => {
@@ -43,8 +43,7 @@ test.serial("verbs read the books of the released module, and neither publish it
   await client.send(encodeContractCommand(publish(released("books-of-0.4"))));
   await openByCall(running, 0, "trade", "EUR");
   const { book } = await reader.balances("trade");
-  const [posted] = await client.sendAll([postingCall(book, posting("1", "2026-01-30", "5", "", "South", "Sales"))]);
-  await reader.list({ atLeast: posted?.index ?? 0 });
+  await client.sendAll([postingCall(book, posting("1", "2026-01-30", "5", "", "South", "Sales"))]);
   writeFileSync(at("sorted.csv"), "ref,date,account,amount\n1,2026-01-30,Sales,-5\n1,2026-01-30,South,5");
   t.regex(await must("import", "trade", at("sorted.csv"), "--check"), /0 new, 1 already/);
   for (const words of [

@@ -165,8 +165,8 @@ test.serial("an export gives a new book the same balances and statements, whatev
     drawn.map(([ref, account, text, n]) => [ref, posting(ref, `2026-0${n}-01`, `${n}.234`, text, account)]),
   );
   const { book } = await reader.balances("odd");
-  const results = await client.sendAll([...postings.values()].map((one) => postingCall(book, one)));
-  const { balances } = await reader.balances("odd", { atLeast: Math.max(...results.map(({ index }) => index)) });
+  await client.sendAll([...postings.values()].map((one) => postingCall(book, one)));
+  const { balances } = await reader.balances("odd");
   await must("import", "copy", fileOf(await must("export", "odd", "--bom")));
   t.deepEqual((await reader.balances("copy")).balances, balances);
   const linesOf = async (of: string) =>

@@ -287,7 +287,6 @@ test.serial("a gateway without the log's beginning refuses the periods that need
   const checkpoint = await checkpointPast(atLeast);
   await pruneNode();
   await post("trade", [transfer("late", "1971-01-05", "3.00"), transfer("backdated", "1970-01-05", "4.00")]);
-  await books().list({ atLeast });
   await restart(() => {
     removeBooksFile(at("gateway/books.sqlite"));
     const results = openResults(at("gateway/results.sqlite"), accepted(readGenesisFile(at("genesis.json"))).clusterId);

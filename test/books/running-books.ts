@@ -7,15 +7,16 @@ import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
 import { chunkEntriesMax } from "../../gateway/limits.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
-import { openLedger } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
 import { eventually } from "../eventually.ts";
+import { waitingForGateway } from "../gateway/until-entry.ts";
 
 export type RunningBooks = {
   readonly dir: string;
   readonly at: (name: string) => string;
+  /** Its results come once the gateway has them. */
   readonly client: Ledger;
   /** The gateway's log. */
   readonly notes: readonly string[];
@@ -36,8 +37,8 @@ export async function startBooks(
   const at = (name: string) => join(cluster.layout.dir, name);
   const settings = { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" };
   cluster.start(0, settings);
-  const client = await connect(at("client0/config.toml"));
-  await client.send("ObserveAccounts");
+  const direct = await connect(at("client0/config.toml"));
+  await direct.send("ObserveAccounts");
   const notes: string[] = [];
   const start = async () => {
     const files = { client: at("client1/config.toml"), data: at("gateway") };
@@ -46,6 +47,7 @@ export async function startBooks(
     return accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote }));
   };
   let running = await start();
+  const client = waitingForGateway(direct, () => running.url);
   atEnd(async () => {
     await Promise.all([running.stop(), client.close()]);
     await cluster.dispose();
@@ -67,10 +69,6 @@ export async function startBooks(
       cluster.start(0, { ...settings, JUNO_LOG_KEEP_ENTRIES: "1000" });
       await eventually("the node to prune", async () => {
         // The gateway keeps up, so that it gets no gap of its own.
-        const { index } = await client.send("ObserveAccounts");
-        await openLedger(running.url)
-          .books.list({ atLeast: index })
-          .catch(() => undefined);
         await client.sendAll(Array(100).fill("ObserveAccounts"));
         using db = new DatabaseSync(at("node0/data/ledger.sqlite"), { readOnly: true, timeout: 10_000 });
         return Number(db.prepare("SELECT min(first) AS first FROM log").get()?.first) > 1 || undefined;

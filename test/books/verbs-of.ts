@@ -1,7 +1,7 @@
 /** Runs `juno books` in this process, against a running cluster. */
 import { connect } from "../../client/index.ts";
-import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { waitingForGateway } from "../gateway/until-entry.ts";
 import type { RunningBooks } from "./running-books.ts";
 
 export type Verbs = {
@@ -24,9 +24,8 @@ export function verbsOf({ dir, url }: RunningBooks): Verbs {
 
 /** Opens a book as a program can, also under a name that `juno books open` refuses because it is taken. */
 export async function openByCall({ at, url }: RunningBooks, id: number, name: string, code: string): Promise<void> {
-  await using client = await connect(at(`client${id}/config.toml`));
+  await using client = waitingForGateway(await connect(at(`client${id}/config.toml`)), url);
   const args = { book: { keeper: client.principal(), name }, code, decimals: 2 };
-  const { ok, index, text } = await client.call("std/books", "open", { args });
+  const { ok, text } = await client.call("std/books", "open", { args });
   if (!ok) throw new Error(text);
-  await openLedger(url()).books.list({ atLeast: index });
 }

@@ -18,7 +18,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { cases } from "../search-size.ts";
-import { filesWith, foundParties, hasText, type Organisation, organisation, untilStep } from "./three-parties.ts";
+import { filesWith, foundParties, hasText, type Organisation, organisation } from "./three-parties.ts";
 
 /** It stands in every private field. */
 const mark = "Qzxmarkedtext";
@@ -94,9 +94,7 @@ async function historyOf(deal: Deal): Promise<Omit<DealStep, "index">[]> {
 }
 
 async function sell(name: string): Promise<void> {
-  await untilStep(north, id, (await buyer.state()).steps);
   const offered = await seller.call.offer?.({ name, order: order(1) }, { after: (await seller.state()).steps });
-  await untilStep(east, id, offered?.step ?? 0);
   await buyer.call.buy?.({ name, buyer: principalOf(east), count: 1 }, { expect: limit(-1), after: offered?.step });
 }
 
@@ -141,7 +139,6 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
     await north.must("deal", "call", id, "offer", "--args", offer, "--attach", terms),
     /^step 1 by north.*document {2}terms-/s,
   );
-  await untilStep(east, id, 1);
   [seller, buyer] = [await north.ledger().deals.get(id, supply), await east.ledger().deals.get(id, supply)];
   t.is((await buyer.query(`get orders["${mark}"].price or 0`)).value, "800");
   t.is((await buyer.query(`get orders["${mark}"].seller == @north-gateway`)).value, true);
@@ -184,7 +181,6 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
   t.deepEqual([again, await buy(30, { expect: [written], key })], [paid, paid]);
   t.is(await failureOf(buy(1, { expect: limit(-800), key })), "409 key-reused done");
   t.deepEqual([await balanceOf(east), await balanceOf(north)], ["6000", "24000"]);
-  await untilStep(north, id, 2);
   t.deepEqual(await historyOf(seller), await historyOf(buyer));
   t.is(await east.must("deal", "get", id.slice(0, 8), `terms-${mark}.txt`), readFileSync(terms, "utf8"));
   t.like(await seller.call.offer?.({ name: "typed", order: order(5) }, { after: 2 }), { value: [mark, 5n] });
@@ -515,10 +511,8 @@ test.serial(
   "after juno recover, both parties undo the steps that the new log lacks, and the deal goes on",
   async (t) => {
     id = await north.must("deal", "open", contractFile, "--with", "east", "--attach", terms);
-    await untilStep(east, id, 0);
     [seller, buyer] = [await north.ledger().deals.get(id, supply), await east.ledger().deals.get(id, supply)];
     await seller.call.offer?.({ name: "tea", order: order(7) });
-    await untilStep(east, id, 1);
     const [kept, paid] = [await historyOf(buyer), Number(await balanceOf(north))];
     const backup = join(root, "node.sqlite");
     await cluster.agreement();

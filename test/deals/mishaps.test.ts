@@ -16,7 +16,7 @@ import { askAt } from "../gateway/configured-gateway.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { blocksOf } from "../package/follow-page.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";
-import { filesWith, initParties, type Organisation, type Parties, untilStep } from "./three-parties.ts";
+import { filesWith, initParties, type Organisation, type Parties, untilPartnersHave } from "./three-parties.ts";
 
 let parties: Parties;
 let east: Organisation;
@@ -96,7 +96,6 @@ test.serial("a partner gets no comment, and an imported module pays", async (t) 
   await north.must("deal", "allow", saved("sale.hop", `${sale}test "West gets a rebate" { check true }\n`));
   const file = saved("sale.hop", `-- West gets a "rebate\n${sale}`);
   id = await north.must("deal", "open", file, "--with", "east", "--attach", saved("terms.txt", "copper"));
-  await untilStep(east, id, 0);
   t.deepEqual(filesWith(east.dir, "West gets a"), []);
   [seller, buyer] = [await north.ledger().deals.get(id), await east.ledger().deals.get(id)];
   await buyer.send(buy, { after: 0 });
@@ -116,7 +115,7 @@ test.serial("a party runs and discloses its own copy of a contract, whatever sou
   writeFileSync(file, JSON.stringify({ ...allowed, modules: [{ path: "x", source: "no module" }, ...modules] }));
   const body = { with: ["east"], contract: "sale" };
   const { deal } = await askAt(`${north.url}/v1/deals`, { token: north.token(), body });
-  await untilStep(east, deal, 0);
+  await untilPartnersHave(north, deal);
   writeFileSync(file, right);
   await east.must("deal", "allow", "--remove", "sale");
   t.is(await east.must("deal", "query", deal, "1 + 1"), "2");
@@ -129,7 +128,6 @@ test.serial("a party runs and discloses its own copy of a contract, whatever sou
 
 test.serial("a call follows the step that it names, and a party's own calls never make it stale", async (t) => {
   const { step, head } = await seller.attach([{ name: "bill", content: "sand" }]);
-  await untilStep(east, id, step);
   for (const after of [step - 1, step + 1, id]) await t.throwsAsync(buyer.send(buy, { after }), { code: "stale" });
   t.regex((await east.juno("deal", "call", id, buy.command, "--after", "0")).stderr, /Stale/);
   t.like(await post(`/${id}/steps`, { call: { ...buy, after: 0 } }), { status: 400 });
@@ -141,13 +139,11 @@ test.serial("a call follows the step that it names, and a party's own calls neve
 
 test.serial("without after, a call is stale after any step of a partner since its party's last call", async (t) => {
   const opened = await north.must("deal", "open", pathOf("sale.hop"), "--with", "east");
-  await untilStep(east, opened, 0);
   const [offering, buying] = [await north.ledger().deals.get(opened), await east.ledger().deals.get(opened)];
   await t.throwsAsync(buying.send(buy), { code: "stale" }, "the opening is unread");
   await buying.send(buy, { after: 0 });
   t.like(await buying.send(buy), { step: 2 });
   await offering.attach([{ name: "price", content: "8000" }]);
-  await untilStep(east, opened, 3);
   const unread = await east.juno("deal", "call", opened, buy.command, "--expect", ...buy.expect);
   t.is(unread.code, 1);
   t.regex(unread.stderr, /Stale.*after/);
@@ -194,7 +190,6 @@ test.serial("a silent partner delays only its own deals, and no old call runs on
   await east.start();
   await buyer.state();
   const { step } = await seller.attach([{ name: "bill", content: "gravel" }]);
-  await untilStep(east, id, step);
   for (const i of [0, 100, requestsMax])
     t.like(await post(`/${id}/steps`, { call: buy }, `old ${i}`), { code: "stale", effect: "never" });
   t.is(await earned(), before);
@@ -237,7 +232,6 @@ test.serial("after a migration of std/money, the admins alone make deals pay aga
     );
   const before = await earned();
   for (const deal of [id, await north.must("deal", "open", pathOf("sale.hop"), "--with", "east")]) {
-    await untilStep(east, deal, 0);
     t.like(await post(`/${deal}/steps`, { call: buy, ...(deal !== id && { after: 0 }) }), { status: 200 });
     t.is((await verify(await east.must("deal", "disclose", deal, "--all"))).code, 0);
   }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { dealFolderOf, readGatewayConfig } from "../../config/gateway-config.ts";
-import { type HttpLedger, openLedger } from "../../sdk/index.ts";
+import { type Deal, type HttpLedger, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
@@ -21,11 +21,11 @@ export type Organisation = {
   /** Where partners dial it. */
   readonly address: string;
   readonly cardFile: string;
-  /** Runs a verb with `--dir`. */
+  /** Runs a verb with `--dir`. After a step of a deal, it waits until the partners have that step. */
   readonly juno: (...args: string[]) => Promise<Ended>;
   /** The same; throws unless it succeeds, and returns its output. */
   readonly must: (...args: string[]) => Promise<string>;
-  /** With the token of `juno deal`. */
+  /** With the token of `juno deal`. Its steps wait for the partners too; a test that wants lag uses plain HTTP. */
   readonly ledger: () => HttpLedger;
   readonly token: () => string;
   /** Waits until this probe succeeds; default: /readyz. */
@@ -45,8 +45,11 @@ export type Parties = {
 
 const names = ["east", "north", "west"];
 
-async function must(args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await runJunoHere(args);
+/** The organisations whose gateways run and are not suspended. */
+const answering = new Set<Organisation>();
+
+async function must(args: readonly string[], run: typeof runJunoHere = runJunoHere): Promise<string> {
+  const { code, stdout, stderr } = await run(args);
   if (code !== 0) throw new Error(`juno ${args.join(" ")} ended with ${code}: ${stderr}`);
   return stdout.trim();
 }
@@ -98,12 +101,23 @@ export function organisation(root: string, name: string, address: string): Organ
   const { listen: url, client } = accepted(readGatewayConfig(config, {}, {})).gateway;
   const token = () => readFileSync(join(dealFolderOf(client), "token"), "utf8").trim();
   let child: ChildProcess | undefined;
-  return {
+  const juno = async (args: readonly string[]): Promise<Ended> => {
+    const ended = await runJunoHere([...args, "--dir", dir]);
+    const [group, verb = "", deal = ""] = args;
+    if (group === "deal" && ["open", "call", "attach"].includes(verb) && ended.code === 0)
+      await untilPartnersHave(self, verb === "open" ? ended.stdout.trim() : deal);
+    return ended;
+  };
+  const self: Organisation = {
     ...{ name, dir, url, address, token, cardFile: join(root, `${name}.partner`) },
-    juno: (...args) => runJunoHere([...args, "--dir", dir]),
-    must: (...args) => must([...args, "--dir", dir]),
-    ledger: () => openLedger(url, { token }),
-    signal: (signal) => void child?.kill(signal),
+    juno: (...args) => juno(args),
+    must: (...args) => must(args, juno),
+    ledger: () => waitingForPartners(self),
+    signal: (signal) => {
+      child?.kill(signal);
+      if (signal === "SIGSTOP") answering.delete(self);
+      if (signal === "SIGCONT") answering.add(self);
+    },
     start: async (probe = "/readyz") => {
       const log = openSync(join(dir, "gateway.log"), "a");
       const settings = ["--set", "gateway.accessLog=true", "--set", "gateway.keepEntries=10"];
@@ -115,12 +129,15 @@ export function organisation(root: string, name: string, address: string): Organ
         `${name}'s gateway`,
         async () => (await fetch(url + probe).catch(() => undefined))?.ok || undefined,
       );
+      answering.add(self);
     },
     stop: async (signal = "SIGTERM") => {
+      answering.delete(self);
       if (child?.kill(signal)) await once(child, "exit");
       child = undefined;
     },
   };
+  return self;
 }
 
 /** A text as it is, in hex, in UTF-16, and in base64 at each of the three alignments. */
@@ -151,11 +168,48 @@ export function filesWith(folder: string, text: string): string[] {
   });
 }
 
-/** A step is answered within a second, even if the partner lacks it yet. Until the partner has it, its number is no `after` there. */
-export async function untilStep(party: Organisation, deal: string, step: number): Promise<void> {
-  const lastStep = async () => (await (await party.ledger().deals.get(deal)).state()).steps;
-  await eventually(
-    `step ${step} at ${party.name}`,
-    async () => (await lastStep().catch(() => -1)) >= step || undefined,
-  );
+const plainLedger = ({ url, token }: Organisation): HttpLedger => openLedger(url, { token });
+
+function waitingForPartners(party: Organisation): HttpLedger {
+  const ledger = plainLedger(party);
+  const waiting = <Opened extends Pick<Deal, "id" | "send" | "attach"> & { readonly call: object }>(
+    deal: Opened,
+  ): Opened => {
+    const thenWait =
+      <Args extends unknown[], Step>(take: (...args: Args) => Promise<Step>) =>
+      async (...args: Args): Promise<Step> => {
+        const step = await take(...args);
+        await untilPartnersHave(party, deal.id);
+        return step;
+      };
+    const call = Object.fromEntries(Object.entries(deal.call).map(([name, take]) => [name, thenWait(take)]));
+    return { ...deal, call, send: thenWait(deal.send), attach: thenWait(deal.attach) };
+  };
+  const deals: HttpLedger["deals"] = {
+    ...ledger.deals,
+    get: async (id, contract) => waiting(await ledger.deals.get(id, contract)),
+    open: async (contract, options) => {
+      const deal = await ledger.deals.open(contract, options);
+      await untilPartnersHave(party, deal.id);
+      return waiting(deal);
+    },
+  };
+  return { ...ledger, deals };
+}
+
+/** A step is answered even if a partner lacks it yet. Until the partner has it, its number is no `after` there. */
+export async function untilPartnersHave(party: Organisation, deal: string): Promise<void> {
+  const stateAt = async (member: Organisation) => (await plainLedger(member).deals.get(deal)).state();
+  const { steps, parties } = await eventually(`the deal at ${party.name}`, () => stateAt(party).catch(() => undefined));
+  for (const partner of answering) {
+    await eventually(`step ${steps} at ${partner.name}`, async () => {
+      const card = await plainLedger(partner)
+        .deals.party()
+        .catch(() => undefined);
+      if (card === undefined) return false;
+      if (!parties.some(({ principal }) => principal === card.principal)) return true;
+      const state = await stateAt(partner).catch(() => undefined);
+      return state !== undefined && state.steps >= steps;
+    });
+  }
 }

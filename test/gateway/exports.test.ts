@@ -16,14 +16,14 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
 import { askAt } from "./configured-gateway.ts";
-import { untilEntry } from "./until-entry.ts";
+import { waitingForGateway } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0);
 const { genesis, clusterId } = accepted(readGenesisFile(cluster.layout.genesis));
 const me = `key("${principalOf(genesis.clients[0]?.publicKey ?? "").slice(4)}")`;
-const client = await connect(at("client0/config.toml"));
+const client = waitingForGateway(await connect(at("client0/config.toml")), () => running.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
 const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
 const running = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
@@ -32,11 +32,9 @@ test.after.always(async () => {
   await cluster.dispose();
 });
 
-/** Resolves once the gateway has the command too. */
 async function send(command: Parameters<typeof client.sendAll>[0][number]): Promise<number> {
   const [result] = await client.sendAll([command]);
   if (!result?.ok) throw new Error(result?.text);
-  await untilEntry(running.url, result.index);
   return result.index;
 }
 

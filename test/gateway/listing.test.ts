@@ -14,12 +14,12 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
-import { untilEntry } from "./until-entry.ts";
+import { waitingForGateway } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0, oneThread);
-const client = await connect(at("client0/config.toml"));
+const client = waitingForGateway(await connect(at("client0/config.toml")), () => gateway.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
 const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
 const gateway = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
@@ -64,8 +64,7 @@ async function withOnePage(t: ExecutionContext, onLaterPage: (fail: () => void, 
 
 test.serial("a filter lists exactly the entries that have its event, table or module", async (t) => {
   for (const [path, source] of Object.entries(sources)) {
-    const { index } = await client.send(encodeContractCommand({ kind: "publish", path, source }));
-    await untilEntry(gateway.url, index);
+    await client.send(encodeContractCommand({ kind: "publish", path, source }));
   }
   const { value } = await ledger.send(say("permits.Revoked { n = 1 }\nand 5 more permits.held[1]"));
   t.truthy(value);

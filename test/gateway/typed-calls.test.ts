@@ -12,13 +12,13 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { bankOf } from "./bank.ts";
-import { untilEntry } from "./until-entry.ts";
+import { waitingForGateway } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 3, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0, oneThread);
 const { genesis, principal, signer } = await bankOf(cluster);
-const client = await connect(at("client0/config.toml"));
+const client = waitingForGateway(await connect(at("client0/config.toml")), () => gateway.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
 const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
 const gateway = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
@@ -76,8 +76,7 @@ test.serial("a right program compiles, and one with a misspelt command or argume
 
 test.serial("both clients send its calls, singly and in batches, each as its own principal", async (t) => {
   const source = readFileSync(moduleFile, "utf8");
-  const { index } = await client.send(encodeContractCommand({ kind: "publish", path: "scores", source }));
-  await untilEntry(gateway.url, index);
+  await client.send(encodeContractCommand({ kind: "publish", path: "scores", source }));
   const { direct, overHttp } = await import(at("program.mts"));
   const { scores } = await import(at("scores.mts"));
   const both = [{ ok: true }, { ok: true }];
