@@ -16,7 +16,7 @@ function copyOf(core: State): State {
 test("ticks that count as idle have no effect, and both leaders and followers have them", (t) => {
   const sleepers = new Set<string>();
   const effects: unknown[] = [];
-  const sleep = (core: State | undefined): void => {
+  const skipIdleTicks = (core: State | undefined): void => {
     if (core === undefined || idleTicks(core) === 0) return;
     sleepers.add(core.role.kind);
     const copy = copyOf(core);
@@ -29,7 +29,7 @@ test("ticks that count as idle have no effect, and both leaders and followers ha
       watch: [
         {
           name: "IdleTicks",
-          onStep: (_, node, actor) => (actor === "consensus" ? sleep(node.actors?.consensus.core) : undefined),
+          onStep: (_, node, actor) => (actor === "consensus" ? skipIdleTicks(node.actors?.consensus.core) : undefined),
         },
       ],
     });

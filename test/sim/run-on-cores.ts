@@ -11,8 +11,6 @@ export type Batch = {
   /** The name of the adversary of all seeds; by default each seed has its own. */
   readonly adversary?: string | undefined;
   readonly cores: number;
-  /** No new seed starts after this time. */
-  readonly budgetMs: number;
   /** Ends the batch early: no new seed starts. */
   readonly signal: AbortSignal;
   readonly onProgress: (summary: Summary) => void;
@@ -44,7 +42,6 @@ export async function runOnCores(batch: Batch): Promise<Summary> {
   const counters = new SharedArrayBuffer(4 * shared.words);
   const view = new Int32Array(counters);
   const stop = (): void => void Atomics.store(view, shared.stop, 1);
-  const timer = Number.isFinite(batch.budgetMs) ? setTimeout(stop, batch.budgetMs) : undefined;
   batch.signal.addEventListener("abort", stop);
   const summary: Summary = {
     passed: 0,
@@ -79,7 +76,6 @@ export async function runOnCores(batch: Batch): Promise<Summary> {
   try {
     await Promise.all(threads);
   } finally {
-    clearTimeout(timer);
     batch.signal.removeEventListener("abort", stop);
   }
   return summary;

@@ -10,6 +10,7 @@ import test from "ava";
 import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
 import { type Adversary, nobody } from "./adversary.ts";
+import { forbiddenCalls } from "./forbidden-calls.ts";
 import { calm } from "./options.ts";
 import { runOnCores } from "./run-on-cores.ts";
 import { differing } from "./run-seed.ts";
@@ -33,9 +34,7 @@ test("a failing run is shrunk and saved; replayed, it breaks the same invariant 
   const seed = failingSeed({ options: rough, remember: forgetTerm });
   const tape = seededTape(seed, true);
   const first = simulate({ seed, options: rough, remember: forgetTerm, tape });
-  // Shrinking ends by itself. With a budget, the result would depend on the machine's speed.
-  const budgetMs = Number.POSITIVE_INFINITY;
-  const small = shrink({ seed, options: rough, rest: { remember: forgetTerm }, budgetMs, simulate });
+  const small = shrink({ seed, options: rough, rest: { remember: forgetTerm }, simulate });
   if (small === undefined || first.failure === undefined) {
     t.fail("the run does not break twice");
     return;
@@ -69,7 +68,11 @@ test("a saved run with two-faced liars replays with the same trace", (t) => {
   };
   const rest = { watch: [noPings] };
   const seed = failingSeed({ options: rough, adversary: twoFaced, ...rest });
-  const small = shrink({ seed, options: rough, adversary: twoFaced, rest, budgetMs: 500, simulate });
+  let attempts = 0;
+  const isOver = (): boolean => attempts >= 30;
+  const onProgress = (): void => void attempts++;
+  const small = shrink({ seed, options: rough, adversary: twoFaced, rest, isOver, onProgress, simulate });
+  t.is(attempts, 30);
   const saved = small && savedRunOf(small, twoFaced.name, "A liar pings.");
   t.like(saved && replay(saved, rest), { traceHash: saved?.traceHash, failure: { invariant: "NoPingOfALiar" } });
 });
@@ -86,16 +89,7 @@ test("a file that is no saved run is refused with a reason", (t) => {
 });
 
 test("a run that uses the clock, random numbers or a timer is stopped; afterwards they work again", (t) => {
-  const asks: readonly (() => unknown)[] = [
-    () => Date.now(),
-    () => new Date(),
-    () => Math.random(),
-    () => performance.now(),
-    () => setTimeout(() => undefined, 1),
-    () => process.hrtime.bigint(),
-    () => crypto.getRandomValues(new Uint8Array(1)),
-  ];
-  for (const ask of asks) {
+  for (const ask of forbiddenCalls) {
     const asking: Adversary = {
       ...nobody,
       start: () => {
@@ -118,8 +112,7 @@ test("threads run each seed once", async (t) => {
   const { signal } = new AbortController();
   const options = { ...calm, commands: 2, faultMs: 300 };
   const onProgress = (): void => undefined;
-  const budgetMs = Number.POSITIVE_INFINITY;
-  const summary = await runOnCores({ first: 20, schedules: 9, options, cores: 2, budgetMs, signal, onProgress });
+  const summary = await runOnCores({ first: 20, schedules: 9, options, cores: 2, signal, onProgress });
   t.like(summary, { passed: 9, failed: 0, twice: 1, real: 0 });
 });
 
@@ -129,8 +122,8 @@ test("a failure and the command that replays it are printed while the search goe
     import { broken } from "${new URL("./world.ts", import.meta.url)}";
     nobody.start = () => ({ healed: () => broken("Canary", "on purpose") });`;
   const preload = `--import=data:text/javascript,${encodeURIComponent(breakEachRun)}`;
-  const words = ["--minutes", "60", "--seed", "2", "--nodes", "1", "--adversary", "nobody", "--cores", "1"];
-  const child = spawn(process.execPath, [preload, program, ...words], { timeout: 120_000 });
+  const words = ["--schedules", "1000000", "--seed", "2", "--nodes", "1", "--adversary", "nobody", "--cores", "1"];
+  const child = spawn(process.execPath, [preload, program, ...words]);
   const exited = once(child, "exit");
   t.teardown(async () => {
     child.kill("SIGKILL");

@@ -25,17 +25,15 @@ export type Shrinking = {
   readonly adversary?: Adversary;
   /** More of the run that stays as it is: a broken rule, a watcher. */
   readonly rest?: Omit<Partial<Run>, "seed" | "options" | "tape" | "adversary">;
-  /** Of processor time, so that a busy machine shrinks as far. */
-  readonly budgetMs: number;
+  /** Ends the shrinking early. Without it, shrinking goes on until no attempt is left. */
+  readonly isOver?: () => boolean;
   /** The simulator: the one of this tree, or one with a broken rule. */
   readonly simulate: (run: Run) => Report;
-  readonly onProgress?: (doneMs: number, small: Small) => void;
+  readonly onProgress?: () => void;
 };
 
 type State = {
   readonly shrinking: Shrinking;
-  /** Processor time at the start. */
-  readonly startedAt: NodeJS.CpuUsage;
   /** Only failures of this kind count. */
   readonly kind: string;
   best: Small;
@@ -44,13 +42,12 @@ type State = {
 /** Undefined where the run does not fail. */
 export function shrink(shrinking: Shrinking): Small | undefined {
   const { seed, options } = shrinking;
-  const startedAt = process.cpuUsage();
   const tape = seededTape(seed, true);
   const first = run(shrinking, tape, options);
   if (first.failure === undefined) return undefined;
   // All options are written down: what they were drawn from is not asked any more.
   const best = smallOf(first, first.failure, { ...tape.recorded(), options: [] });
-  const state: State = { shrinking, startedAt, kind: kindOf(first.failure), best };
+  const state: State = { shrinking, kind: kindOf(first.failure), best };
 
   milderOptions(state);
   const names = Object.keys(state.best.streams).sort((a, b) => valuesOf(state, b).length - valuesOf(state, a).length);
@@ -66,13 +63,8 @@ function run({ seed, adversary, rest, simulate }: Shrinking, tape: Tape, options
   return simulate({ ...rest, ...(adversary === undefined ? {} : { adversary }), ...given, seed, tape });
 }
 
-function spentMs({ startedAt }: State): number {
-  const { user, system } = process.cpuUsage(startedAt);
-  return (user + system) / 1000;
-}
-
 function isOver(state: State): boolean {
-  return spentMs(state) > state.shrinking.budgetMs;
+  return state.shrinking.isOver?.() ?? false;
 }
 
 function valuesOf({ best }: State, name: string): readonly number[] {
@@ -83,7 +75,7 @@ function valuesOf({ best }: State, name: string): readonly number[] {
 function attempt(state: State, options: Options, streams: Streams): boolean {
   if (isOver(state)) return false;
   const report = run(state.shrinking, replayTape(streams), options);
-  state.shrinking.onProgress?.(spentMs(state), state.best);
+  state.shrinking.onProgress?.();
   if (report.failure === undefined || kindOf(report.failure) !== state.kind) return false;
   state.best = smallOf(report, report.failure, streams);
   return true;

@@ -39,6 +39,7 @@ Ends with 1 where an invariant broke, with 2 where the words above are not kept.
 const nodesMax = 13;
 /** Seeds beyond it may not be whole numbers any more once some are counted on. */
 const seedMax = 2 ** 52;
+/** Of processor time, so that a busy machine shrinks as far. */
 const shrinkMs = 60_000;
 /** Number of different failures that are shrunk. */
 const kindsMax = 3;
@@ -95,6 +96,8 @@ async function runMany(): Promise<void> {
     process.stderr.write("\nends after the schedules that have begun; once more to end at once\n");
     process.once("SIGINT", () => process.exit(130));
   });
+  const timeUp = new AbortController();
+  if (Number.isFinite(minutes)) setTimeout(() => timeUp.abort(), minutes * 60_000).unref();
   const progress = createProgress(process.stderr, "schedules");
   const startedAt = performance.now();
   const summary = await runOnCores({
@@ -103,8 +106,7 @@ async function runMany(): Promise<void> {
     options: chosenOptions(),
     adversary: values.adversary,
     cores,
-    budgetMs: minutes * 60_000,
-    signal: interrupt.signal,
+    signal: AbortSignal.any([interrupt.signal, timeUp.signal]),
     onFailure: (result) => {
       progress.finish();
       printFailure(result);
@@ -155,9 +157,11 @@ function saveFailures({ failures }: Summary): void {
     if (failure === undefined || kinds.has(kindOf(failure)) || kinds.size === kindsMax) continue;
     kinds.add(kindOf(failure));
     const progress = createProgress(process.stderr, "ms of shrinking");
-    const onProgress = (doneMs: number): void => progress.update(Math.round(doneMs), shrinkMs);
+    const startedAt = process.cpuUsage();
+    const isOver = (): boolean => processorMsSince(startedAt) > shrinkMs;
+    const onProgress = (): void => progress.update(Math.round(processorMsSince(startedAt)), shrinkMs);
     const adversary = adversaryOfSeed(seed, values.adversary);
-    const small = shrink({ seed, options: chosenOptions(), adversary, budgetMs: shrinkMs, simulate, onProgress });
+    const small = shrink({ seed, options: chosenOptions(), adversary, isOver, simulate, onProgress });
     progress.finish();
     if (small === undefined) {
       process.stdout.write(`seed ${seed} does not break again on ideal signatures: nothing is saved\n`);
@@ -170,6 +174,11 @@ function saveFailures({ failures }: Summary): void {
     );
     process.stdout.write(`seed ${seed} is now ${small.events} events long: npm run sim -- --replay ${file}\n`);
   }
+}
+
+function processorMsSince(start: NodeJS.CpuUsage): number {
+  const { user, system } = process.cpuUsage(start);
+  return (user + system) / 1000;
 }
 
 function traceOne(seed: number): void {
