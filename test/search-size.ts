@@ -5,9 +5,6 @@ if (!Number.isInteger(factor) || factor < 1) throw new Error("JUNO_SEARCH must b
 
 export const searchSeed: number = Number(process.env.JUNO_SEED ?? 1);
 
-/** For the searches that run in both tiers (together/slow-files.ts). A file that runs by its name is in neither. */
-export const isQuickTier: boolean = process.env.JUNO_TESTS === "quick";
-
 /** The long form of a search has the cases that are too expensive for the gate. `JUNO_SEARCH=1` asks for just that. */
 export const isLongForm: boolean = process.env.JUNO_SEARCH !== undefined;
 

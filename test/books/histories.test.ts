@@ -1,7 +1,7 @@
 /** Generated exports, cut anywhere and imported in any order, give the true balance, at once or by the advice of a stop. */
 import test from "ava";
 import fc from "../properties.ts";
-import { isLongForm, seededRuns } from "../search-size.ts";
+import { seededRuns } from "../search-size.ts";
 import { bank, bookOpener } from "./bank-book.ts";
 import { bankHistory, openingCents } from "./bank-histories.ts";
 import { importAsAdvised } from "./follow-advice.ts";
@@ -29,7 +29,7 @@ test.serial("two overlapping exports leave the true balance, and ordinary ones n
     } else seen[stops.length === 0 ? "passed" : "stopped"]++;
     if (isOrdinary(history)) t.is(stops.length, 0, shown);
   });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 60 : 20), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(60), endOnFailure: true });
   t.log(seen);
   t.true(seen.passed > 0 && seen.stopped > seen.invisible);
 });
@@ -76,7 +76,7 @@ test.serial("statements of two cards, cut by days of posting that lag, leave the
       }
     },
   );
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
   t.true(stops > 0);
 });
 
@@ -119,7 +119,7 @@ test.serial("pages that are cut anywhere lose no fare, in either order", async (
       }
     }
   });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 6 : 2), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(6), endOnFailure: true });
   t.true(stops > 0);
 });
 
@@ -139,5 +139,5 @@ test.serial("consecutive and overlapping exports among postings by hand need no 
       }
     }
   });
-  await fc.assert(holds, { ...seededRuns(isLongForm ? 4 : 2), endOnFailure: true });
+  await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
 });

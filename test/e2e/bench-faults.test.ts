@@ -10,7 +10,6 @@ import { type Session, silentSession } from "../../bench/harness/session.ts";
 import { demoOf } from "../../bench/harness/workloads.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { isLongForm } from "../search-size.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";
 
@@ -43,47 +42,43 @@ test.serial("recovery measures an application with its own workload, and leaves 
     t.regex((await runJunoHere(["bench", "recovery", ...flags.split(" ")])).stderr, reason);
 });
 
-if (isLongForm)
-  test.serial("a flood from two generators goes on after its leader forges a command", async (t) => {
-    const run = await measured(t, "flood --quick --workload demo --open 4 --generators 2 --fault forge");
-    t.regex(storyOf(run, "forge"), /name of client2, .*stored that batch .*forged command is in no honest log/s);
-    const share = oneOf(run.rows, shareMetrics.whole);
-    t.true(share > 0);
-    isNear(t, share, oneOf(run.rows, "throughput") / oneOf(run.rows, calmMetric));
-  });
+test.serial("a flood from two generators goes on after its leader forges a command", async (t) => {
+  const run = await measured(t, "flood --quick --workload demo --open 4 --generators 2 --fault forge");
+  t.regex(storyOf(run, "forge"), /name of client2, .*stored that batch .*forged command is in no honest log/s);
+  const share = oneOf(run.rows, shareMetrics.whole);
+  t.true(share > 0);
+  isNear(t, share, oneOf(run.rows, "throughput") / oneOf(run.rows, calmMetric));
+});
 
 test.serial("a flood with a killed leader may use all 1,000 keys", async (t) => {
   const run = await measured(t, "flood --quick --workload demo --keys 1000 --open 1 --warm-up 0 --fault kill");
   t.regex(storyOf(run, "kill"), /Acct2 grew by [1-9]/);
 });
 
-if (isLongForm)
-  test.serial("a censored client waits until the leader is replaced", async (t) => {
-    const { rows, samples } = await measured(t, `${recovery} censor`);
-    t.true(oneOf(rows, victimMetric) > oneOf(rows, momentMetrics.replaced));
-    t.is(oneOf(rows, "longest wait of a command"), Math.max(oneOf(rows, victimMetric), oneOf(rows, othersMetric)));
-    t.true(rowsOf(samples, "latency", "censor, run 1, censored client").length >= 10);
-  });
+test.serial("a censored client waits until the leader is replaced", async (t) => {
+  const { rows, samples } = await measured(t, `${recovery} censor`);
+  t.true(oneOf(rows, victimMetric) > oneOf(rows, momentMetrics.replaced));
+  t.is(oneOf(rows, "longest wait of a command"), Math.max(oneOf(rows, victimMetric), oneOf(rows, othersMetric)));
+  t.true(rowsOf(samples, "latency", "censor, run 1, censored client").length >= 10);
+});
 
-if (isLongForm)
-  test.serial("the nodes count the noise of a validator and of clients", async (t) => {
-    const run = await measured(t, `${recovery} noisy-validator,noisy-client`);
-    const counted = (fault: string, pattern: RegExp) =>
-      Number(pattern.exec(storyOf(run, fault))?.[1]?.replaceAll(",", ""));
-    const aside = counted("noisy-validator", /set (\S+) messages aside/);
-    t.true(aside > 0 && counted("noisy-validator", /sent (\S+) useless/) >= aside);
-    const refused = counted("noisy-client", /refused (\S+) wrong signatures/);
-    t.true(refused > 0 && counted("noisy-client", /queued (\S+) commands/) >= 8 * refused);
-    t.true(counted("noisy-client", /queued (\S+) copies/) > 0);
-  });
+test.serial("the nodes count the noise of a validator and of clients", async (t) => {
+  const run = await measured(t, `${recovery} noisy-validator,noisy-client`);
+  const counted = (fault: string, pattern: RegExp) =>
+    Number(pattern.exec(storyOf(run, fault))?.[1]?.replaceAll(",", ""));
+  const aside = counted("noisy-validator", /set (\S+) messages aside/);
+  t.true(aside > 0 && counted("noisy-validator", /sent (\S+) useless/) >= aside);
+  const refused = counted("noisy-client", /refused (\S+) wrong signatures/);
+  t.true(refused > 0 && counted("noisy-client", /queued (\S+) commands/) >= 8 * refused);
+  t.true(counted("noisy-client", /queued (\S+) copies/) > 0);
+});
 
-if (isLongForm)
-  test.serial("a restarted follower catches up, and is part of the audit", async (t) => {
-    const run = await measured(t, `${recovery} restart`);
-    t.true(oneOf(run.rows, momentMetrics.restarted) > 4900);
-    t.true(oneOf(run.rows, momentMetrics.caughtUp) > oneOf(run.rows, momentMetrics.restarted));
-    t.regex(storyOf(run, "restart"), /node0, node1, node2 and node3 have the same log/);
-  });
+test.serial("a restarted follower catches up, and is part of the audit", async (t) => {
+  const run = await measured(t, `${recovery} restart`);
+  t.true(oneOf(run.rows, momentMetrics.restarted) > 4900);
+  t.true(oneOf(run.rows, momentMetrics.caughtUp) > oneOf(run.rows, momentMetrics.restarted));
+  t.regex(storyOf(run, "restart"), /node0, node1, node2 and node3 have the same log/);
+});
 
 test.serial("a run fails if its fault did not happen, or if a command is missing or doubled", async (t) => {
   const session: Session = {

@@ -6,7 +6,6 @@ import { readRun } from "../../bench/compare.ts";
 import { mustHave, startBenchCluster } from "../../bench/harness/bench-cluster.ts";
 import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
-import { isLongForm } from "../search-size.ts";
 import { isNear, leftNothing } from "./bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { rowsOf } from "./bench-run-file.ts";
@@ -83,30 +82,27 @@ test.serial("a comparison judges the successful commands", async (t) => {
   t.is(comparison.loads[0].refusesMore, undefined);
 });
 
-if (isLongForm)
-  test.serial("a variant that refuses everything is not called faster", async (t) => {
-    const source = `${allowed} ${setup}
+test.serial("a variant that refuses everything is not called faster", async (t) => {
+  const source = `${allowed} ${setup}
     export const next = ({ payload }) => \`AdjustAccount \${payload > 10 ? "Nobody" : "Ann"} 1%1\`;`;
-    const { stdout, stderr } = await run(t, source, "flood -n 1 --keys 1 --commands 16 --runs 3 --payload 10,20");
-    // Noise can make it slower.
-    t.regex(stdout, /^Verdict: (.*payload=20 refuses more \(100 % against 0 %\)|payload=20 is slower)/m, stderr);
-  });
+  const { stdout, stderr } = await run(t, source, "flood -n 1 --keys 1 --commands 16 --runs 3 --payload 10,20");
+  // Noise can make it slower.
+  t.regex(stdout, /^Verdict: (.*payload=20 refuses more \(100 % against 0 %\)|payload=20 is slower)/m, stderr);
+});
 
 test.serial("cores: commands that were signed beforehand", async (t) => {
   const line = "cores --only validator --cores 1 --keys 1 --commands 128 --runs 1 --set threads.layout=single";
   await measuredWith(t, line, { runner: runBench });
 });
 
-if (isLongForm)
-  test.serial("a flood under a fault", async (t) => {
-    const source = `export const next = () => "AdjustAccount Nobody 1%1";`;
-    await measuredWith(t, "flood --fault kill --keys 1 --open 1 --warm-up 0 --runs 1", { source, percent: 100 });
-  });
+test.serial("a flood under a fault", async (t) => {
+  const source = `export const next = () => "AdjustAccount Nobody 1%1";`;
+  await measuredWith(t, "flood --fault kill --keys 1 --open 1 --warm-up 0 --runs 1", { source, percent: 100 });
+});
 
-if (isLongForm)
-  test.serial("bench against", async (t) => {
-    await measuredWith(t, `against ${resolve(".")} --nodes 1 --keys 1 --commands 32 --runs 3`);
-  });
+test.serial("bench against", async (t) => {
+  await measuredWith(t, `against ${resolve(".")} --nodes 1 --keys 1 --commands 32 --runs 3`);
+});
 
 test.serial("a running cluster, in floods and at a steady rate", async (t) => {
   const { signal } = new AbortController();
@@ -117,8 +113,7 @@ test.serial("a running cluster, in floods and at a steady rate", async (t) => {
   t.like((await measuredWith(t, `${line} --rates 20`)).refusals, { requests: 20, refused: 5 });
 });
 
-if (isLongForm)
-  withHosts("hosts in network namespaces (needs root and iproute2)", async (t) => {
-    const source = `export const next = () => "AdjustAccount Nobody 1%1";`;
-    await measuredWith(t, "hosts --nodes 1 --mbit 100 --keys 1 --commands 16", { source, percent: 100 });
-  });
+withHosts("hosts in network namespaces (needs root and iproute2)", async (t) => {
+  const source = `export const next = () => "AdjustAccount Nobody 1%1";`;
+  await measuredWith(t, "hosts --nodes 1 --mbit 100 --keys 1 --commands 16", { source, percent: 100 });
+});

@@ -6,7 +6,6 @@ import test from "ava";
 import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
 import { namedThreadsMs, threadsObstacle } from "../../bench/harness/thread-times.ts";
 import { at } from "../../bench/harness/workloads.ts";
-import { isLongForm } from "../search-size.ts";
 import { measured } from "./bench-measured.ts";
 import { benchFolders } from "./bench-process.ts";
 import { oneOf } from "./bench-run-file.ts";
@@ -26,15 +25,14 @@ test.serial("each key waits for the round trip of its own region, also on genera
   t.true(oneOf(rows, "p50 from home") < oneOf(rows, "p50 from far"));
 });
 
-if (isLongForm)
-  test.serial("no command of a recovery is quicker than the round trips allow", async (t) => {
-    const folders = benchFolders(t);
-    const file = join(folders.temporary, "..", "regions.toml");
-    writeFileSync(file, "[roundTripMs]\neast = { west = 60 }");
-    const line = `recovery --runs 1 --rate 20 --warm-up 1 --regions ${file}`;
-    const { rows } = await measured(t, line, { folders, pictures: ["recovery", "recovery-regions"] });
-    for (const region of ["east", "west"]) t.true(oneOf(rows, `p50 over the least from ${region}`) >= 1, region);
-  });
+test.serial("no command of a recovery is quicker than the round trips allow", async (t) => {
+  const folders = benchFolders(t);
+  const file = join(folders.temporary, "..", "regions.toml");
+  writeFileSync(file, "[roundTripMs]\neast = { west = 60 }");
+  const line = `recovery --runs 1 --rate 20 --warm-up 1 --regions ${file}`;
+  const { rows } = await measured(t, line, { folders, pictures: ["recovery", "recovery-regions"] });
+  for (const region of ["east", "west"]) t.true(oneOf(rows, `p50 over the least from ${region}`) >= 1, region);
+});
 
 const onLinux = threadsObstacle() === undefined ? test.serial : test.serial.skip;
 

@@ -9,7 +9,6 @@ import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { makeHosts, namespacesObstacle } from "../../bench/links/network-namespace.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import { eventually } from "../eventually.ts";
-import { isLongForm } from "../search-size.ts";
 import { benchFolders, processesOf, runBench } from "./bench-process.ts";
 import { oneOf } from "./bench-run-file.ts";
 
@@ -85,44 +84,41 @@ withSsh(`two generators flood an application on two hosts, and the log has what 
   t.deepEqual(left(), []);
 });
 
-if (isLongForm)
-  withSsh(`a generator on another host reports SmallBank's refusals ${needs}`, async (t) => {
-    const { run } = await startHosts(t, 1);
-    const load = "--workload examples/workload/smallbank.mjs --accounts 8 --keys 1";
-    const { code, stdout, stderr } = await run(`flood --quick --json --batched --commands 256 --warm-up 0 ${load}`);
-    t.is(code, 0, stderr);
-    const { refusals, rows }: RunFile = JSON.parse(stdout);
-    t.like(refusals, { requests: 256, reasons: [{ reason: "Fault InsufficientFunds in sendPayment" }] });
-    t.is(oneOf(rows, "refused share"), (100 * refusals.refused) / 256);
-  });
+withSsh(`a generator on another host reports SmallBank's refusals ${needs}`, async (t) => {
+  const { run } = await startHosts(t, 1);
+  const load = "--workload examples/workload/smallbank.mjs --accounts 8 --keys 1";
+  const { code, stdout, stderr } = await run(`flood --quick --json --batched --commands 256 --warm-up 0 ${load}`);
+  t.is(code, 0, stderr);
+  const { refusals, rows }: RunFile = JSON.parse(stdout);
+  t.like(refusals, { requests: 256, reasons: [{ reason: "Fault InsufficientFunds in sendPayment" }] });
+  t.is(oneOf(rows, "refused share"), (100 * refusals.refused) / 256);
+});
 
 const endless = "latency --payload 10 --keys 1 --rates 10 --seconds 1 --warm-up 0 --runs 100";
 
-if (isLongForm)
-  withSsh(`Ctrl-C leaves nothing on the hosts, and an unknown host key is refused ${needs}`, async (t) => {
-    const { run, left, path } = await startHosts(t, 1);
-    const { stdout, stderr } = await run(endless, (text) => text.includes("run 1 of"));
-    t.regex(stdout, /ERROR: interrupted/, stderr);
-    t.deepEqual(left(), []);
-    writeFileSync(path("known"), "");
-    t.regex((await run(endless)).stderr, /^latency: 10\.77\.0\.1: .*Host key verification failed/);
-  });
+withSsh(`Ctrl-C leaves nothing on the hosts, and an unknown host key is refused ${needs}`, async (t) => {
+  const { run, left, path } = await startHosts(t, 1);
+  const { stdout, stderr } = await run(endless, (text) => text.includes("run 1 of"));
+  t.regex(stdout, /ERROR: interrupted/, stderr);
+  t.deepEqual(left(), []);
+  writeFileSync(path("known"), "");
+  t.regex((await run(endless)).stderr, /^latency: 10\.77\.0\.1: .*Host key verification failed/);
+});
 
-if (isLongForm)
-  withSsh(`hosts clean up by themselves when the network falls silent ${needs}`, async (t) => {
-    const { run, left, turn } = await startHosts(t, 1);
-    let running: readonly string[] = [];
-    const { code, stdout, stderr } = await run(endless, (text) => {
-      if (running.length > 0 || !text.includes("run 1 of")) return false;
-      running = left();
-      turn("off");
-      return false;
-    });
-    t.true(
-      running.some((command) => command.includes("start --config")),
-      stderr,
-    );
-    t.is(code, 1);
-    t.regex(stdout, /ERROR: 10\.77\.0\.1: the connection ended/);
-    await eventually("the hosts to clean up", async () => left().length === 0 || undefined);
+withSsh(`hosts clean up by themselves when the network falls silent ${needs}`, async (t) => {
+  const { run, left, turn } = await startHosts(t, 1);
+  let running: readonly string[] = [];
+  const { code, stdout, stderr } = await run(endless, (text) => {
+    if (running.length > 0 || !text.includes("run 1 of")) return false;
+    running = left();
+    turn("off");
+    return false;
   });
+  t.true(
+    running.some((command) => command.includes("start --config")),
+    stderr,
+  );
+  t.is(code, 1);
+  t.regex(stdout, /ERROR: 10\.77\.0\.1: the connection ended/);
+  await eventually("the hosts to clean up", async () => left().length === 0 || undefined);
+});

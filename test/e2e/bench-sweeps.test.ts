@@ -6,7 +6,6 @@ import { readRun } from "../../bench/compare.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
 import { sampleRun } from "../bench/sample-run.ts";
-import { isLongForm } from "../search-size.ts";
 import { isNear, leftNothing, measured } from "./bench-measured.ts";
 import { type BenchFolders, benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";
@@ -138,12 +137,11 @@ test.serial("a run that cannot measure fails at once", async (t) => {
   t.true(code === 1 && stderr.includes("open files, but the limit is 200"), stderr);
 });
 
-if (isLongForm)
-  test.serial("a frozen leader is replaced, and the latency over time shows the wait", async (t) => {
-    const { rows, samples, conditions } = await measured(t, "recovery --quick --rate 20 --warm-up 0 --fault freeze");
-    t.true(conditions?.clusters.every(({ elections, handOvers }) => elections + handOvers > 0));
-    // Only answers after the fault count. A sample gives the time at which its command was due to within 50 ms.
-    const longestAfter = (ms: number) =>
-      Math.max(...rowsOf(samples, "latency").map(({ x, value }) => (Number(x) + value > ms ? value : 0)));
-    t.true([longestAfter(0), longestAfter(-50)].includes(oneOf(rows, "longest wait of a command", "freeze")));
-  });
+test.serial("a frozen leader is replaced, and the latency over time shows the wait", async (t) => {
+  const { rows, samples, conditions } = await measured(t, "recovery --quick --rate 20 --warm-up 0 --fault freeze");
+  t.true(conditions?.clusters.every(({ elections, handOvers }) => elections + handOvers > 0));
+  // Only answers after the fault count. A sample gives the time at which its command was due to within 50 ms.
+  const longestAfter = (ms: number) =>
+    Math.max(...rowsOf(samples, "latency").map(({ x, value }) => (Number(x) + value > ms ? value : 0)));
+  t.true([longestAfter(0), longestAfter(-50)].includes(oneOf(rows, "longest wait of a command", "freeze")));
+});

@@ -6,7 +6,6 @@ import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
 import { hasH2load } from "../../bench/peers/h2load.ts";
 import { findPostgres } from "../../bench/peers/postgres-cluster.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
-import { isLongForm } from "../search-size.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";
 
@@ -14,13 +13,12 @@ const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
 const withPostgres = findPostgres().ok ? inEtcd : test.serial.skip;
 const withH2load = hasH2load() ? inEtcd : test.serial.skip;
 const metrics = ["rate", "latency p50", "CPU of all members", "CPU of the client"];
-const loadCount = isLongForm ? 7 : 2;
+const loadCount = 7;
 let peersRun: Promise<RunFile> | undefined;
 
-/** One run measures all peers that are installed. The short form has only the loads of std/money. */
+/** One run measures all peers that are installed. */
 function peers(t: ExecutionContext): Promise<RunFile> {
-  const line = "peers --quick --runs 1 --keys 2 --accounts 10";
-  peersRun ??= measured(t, isLongForm ? line : `${line} --workload money`);
+  peersRun ??= measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
   return peersRun;
 }
 
@@ -36,7 +34,7 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
       .map((load) => `Juno, ${load}`)
       .sort(),
   );
-  t.is(loads.has("key-value store, 2 clients"), isLongForm);
+  t.true(loads.has("key-value store, 2 clients"));
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);

@@ -9,8 +9,6 @@ import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
 import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads } from "../../bench/harness/thread-times.ts";
-import { median } from "../processor-time.ts";
-import { isLongForm } from "../search-size.ts";
 import { isNear, leftNothing, measured, valuesOf } from "./bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, readRunFile, rowsOf } from "./bench-run-file.ts";
@@ -64,36 +62,24 @@ test.serial("throughput", async (t) => {
 
 const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
 
-if (isLongForm)
-  withMasks("cores (needs taskset)", async (t) => {
-    const line = "cores --quick --audit --workload demo --nodes 1 --cores 1 --commands 50 --set threads.layout=spread";
-    // As a process, since it changes its own CPU mask.
-    const { rows } = await measured(t, line, {
-      run: runBench,
-      pictures: ["cores", "cores-speed-up", "cores-cluster", "cores-threads"],
-    });
-    const checkers = ["verifier pool", "independent processes"];
-    for (const one of [...checkers, "one validator, spread", "1 nodes, client batching", "1 nodes, leader batching"])
-      t.true(oneOf(rows, "rate", one) > 0);
-    // On one core, the rate cannot exceed a second divided by the time of one signature.
-    for (const one of checkers) t.true(oneOf(rows, "rate", one) * oneOf(rows, "CPU per signature", one) <= 1_020_000);
-    for (const one of ["one validator", "client batching"]) {
-      const threads = new Map(valuesOf(rows, "time of a thread", one));
-      // The hasher starts only with a large batch.
-      t.true(serialThreads.every((name) => (name === "hasher" ? threads.has(name) : (threads.get(name) ?? 0) > 0)));
-    }
+withMasks("cores (needs taskset)", async (t) => {
+  const line = "cores --quick --audit --workload demo --nodes 1 --cores 1 --commands 50 --set threads.layout=spread";
+  // As a process, since it changes its own CPU mask.
+  const { rows } = await measured(t, line, {
+    run: runBench,
+    pictures: ["cores", "cores-speed-up", "cores-cluster", "cores-threads"],
   });
-
-if (isLongForm)
-  withMasks("the pool and independent processes do the same checks (needs taskset)", async (t) => {
-    const { rows } = await measured(t, "cores --quick --only pool --cores 1 --runs 3", { run: runBench });
-    const alone = rowsOf(rows, "CPU per signature", "independent processes");
-    // The machine's speed can double between two measurements.
-    const ratios = rowsOf(rows, "CPU per signature", "verifier pool").map(
-      ({ value }, i) => value / (alone[i]?.value ?? 0),
-    );
-    t.true(median(ratios) < 2, `the pool takes ${ratios.join(", ")} times as long`);
-  });
+  const checkers = ["verifier pool", "independent processes"];
+  for (const one of [...checkers, "one validator, spread", "1 nodes, client batching", "1 nodes, leader batching"])
+    t.true(oneOf(rows, "rate", one) > 0);
+  // On one core, the rate cannot exceed a second divided by the time of one signature.
+  for (const one of checkers) t.true(oneOf(rows, "rate", one) * oneOf(rows, "CPU per signature", one) <= 1_020_000);
+  for (const one of ["one validator", "client batching"]) {
+    const threads = new Map(valuesOf(rows, "time of a thread", one));
+    // The hasher starts only with a large batch.
+    t.true(serialThreads.every((name) => (name === "hasher" ? threads.has(name) : (threads.get(name) ?? 0) > 0)));
+  }
+});
 
 test.serial("flood", async (t) => {
   const { rows, samples, settings } = await measured(

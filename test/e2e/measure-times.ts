@@ -13,7 +13,7 @@ import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { echoMachine, idleIo } from "../actors/echo-machine.ts";
-import { threadMicros } from "../processor-time.ts";
+import { threadMicros } from "../speed/processor-time.ts";
 import { makeCluster } from "./cluster-processes.ts";
 
 const batchCommands = 2_000;

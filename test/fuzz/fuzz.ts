@@ -1,6 +1,7 @@
 /** The fuzzer's command: `npm run fuzz -- --inputs 1000000`, or `--target row-state --minutes 5 --seed 7 --keep`. */
 import { parseArgs } from "node:util";
 import { createProgress } from "../../cli/progress.ts";
+import { watchCosts } from "../speed/watch-costs.ts";
 import { allTargets } from "./all-targets.ts";
 import { corpusOf, keepInput } from "./corpus.ts";
 import { fuzzTarget } from "./run-target.ts";
@@ -52,7 +53,9 @@ for (const [place, target] of targets.entries()) {
   // Targets share the time that earlier ones did not use.
   const until = performance.now() + (endsAt - performance.now()) / (targets.length - place);
   const onProgress = (done: number) => progress.update(done, inputs);
-  const report = fuzzTarget(target, { inputs, seed, corpus: corpusOf(target.name), until, onProgress });
+  const isOver = () => performance.now() >= until;
+  const corpus = corpusOf(target.name);
+  const report = fuzzTarget(target, { inputs, seed, corpus, watch: watchCosts, isOver, onProgress });
   progress.finish();
   total += report.inputs;
   const kinds = `${report.verdicts.size} kinds of verdicts, slowest ${report.slowestMs.toFixed(1)} ms`;

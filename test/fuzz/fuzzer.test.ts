@@ -28,21 +28,6 @@ test("a decoder that throws on some inputs is found, with the input", (t) => {
   t.is(report.failure?.input[3], 0xff);
 });
 
-test("a stall is found, and so is memory far beyond the input", (t) => {
-  const slow = target((input) => {
-    const startedAt = process.threadCpuUsage();
-    while (input.length > 40 && process.threadCpuUsage(startedAt).user < 80_000);
-    return "accepted";
-  });
-  t.regex(fuzzTarget(slow, plan).failure?.flaw ?? "", /^took \d+ ms/);
-  const kept: Uint8Array[] = [];
-  const greedy = target((input) => {
-    if (input.length > 40) kept.push(new Uint8Array(16 * 1024 * 1024));
-    return "accepted";
-  });
-  t.regex(fuzzTarget(greedy, plan).failure?.flaw ?? "", /^allocated \d+ bytes/);
-});
-
 test("the same seed makes the same inputs, another seed others", (t) => {
   const inputs = (seed: number): string[] => {
     const random = seededTape(seed, false).stream("x");

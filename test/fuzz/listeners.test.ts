@@ -5,6 +5,7 @@ import { dial } from "../../transport/dialer.ts";
 import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello, type Protocol } from "../../transport/hello.ts";
 import { listen } from "../../transport/listener.ts";
+import { eventually } from "../eventually.ts";
 import { cases } from "../search-size.ts";
 import { seededTape } from "../sim/tape.ts";
 import { limits } from "../transport/setting.ts";
@@ -52,9 +53,10 @@ for (const protocol of ["pull", "pair0"] as const) {
       await Promise.all(Array.from({ length: streamsMax }, attack));
       t.true(friend.send(Buffer.from(`honest ${said++}`)));
     }
-    const until = performance.now() + 20_000;
-    while (honest.size < said && performance.now() < until) await new Promise((resolve) => setTimeout(resolve, 20));
-    t.is(honest.size, said, "frames of the honest peer were lost");
+    await eventually(
+      () => `${said} frames of the honest peer, of which ${honest.size} have come`,
+      () => honest.size === said,
+    );
     const stats = listener.stats();
     t.true(stats.accepted > connections);
     t.true((stats.closed.badHello ?? 0) + (stats.closed.frameTooLarge ?? 0) > 0, JSON.stringify(stats.closed));

@@ -1,4 +1,4 @@
-/** Each target takes its examples, its corpus, and some new inputs. `npm run fuzz` makes more. */
+/** Each target takes its examples, its corpus, and some new inputs. test/speed/bad-input.test.ts checks their costs. */
 import test from "ava";
 import { cases, searchSeed } from "../search-size.ts";
 import { allTargets } from "./all-targets.ts";
@@ -15,7 +15,7 @@ const inputs = cases(200);
 const kindsMin = 2;
 
 for (const target of allTargets) {
-  test(`${target.name}: no input throws, stalls or takes much memory`, (t) => {
+  test(`${target.name}: no input throws`, (t) => {
     const report = fuzzTarget(target, { inputs, seed: searchSeed, corpus: corpusOf(target.name) });
     const input = report.failure === undefined ? "" : Buffer.from(report.failure.input).toString("base64");
     t.is(report.failure, undefined, `input ${input}`);

@@ -30,9 +30,9 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
-import { median, processorMs, threadMicros } from "../processor-time.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { bankOf } from "./bank.ts";
+import { doubling, endless, heavyRequests, publications, sendHeavy } from "./heavy-requests.ts";
 
 const cluster = await makeCluster(1, 3, 1, 2);
 const { dir } = cluster.layout;
@@ -64,9 +64,6 @@ const keyOf = (owner: string) => `key("${owner.slice("key:".length)}")`;
 const usd = `Unit(${keyOf(principal(0))}, "USD")`;
 const purseOf = (name: string) => `get purse[${usd}, Account(${keyOf(principal(0))}, "${name}")].amount`;
 const balanceOf = async (name: string) => (await ledger.query("std/money", purseOf(name))).value;
-const endless = "for a in range(10000), s = 0 { for b in range(1000), r = s { r + 1 } }";
-/** Its type doubles with each line, so it exhausts the checker's budget. */
-const doubling = `{\nlet a = 1\n${"let a = (a, a)\n".repeat(40)}if a == a then 1 else 2\n}`;
 const read = async (path: string) => JSON.parse(await (await fetch(url + path)).text());
 
 async function post(path: string, body: unknown, key?: string) {
@@ -224,18 +221,7 @@ test.serial("a misplaced or misspelt member is named, and a program's own member
 });
 
 test.serial("a module can be called as soon as it is published, also in Hopper's notation", async (t) => {
-  const sources = {
-    lib: "pub fn twice (n : Nat) -> Nat = 2 * n",
-    till: "use lib (twice)\ncommand double (n : Nat) = twice(n)",
-    heavy: `command spin () = ${endless}\ncommand echo (xs : List(Nat)) = range(14000)
-table cells : Nat => List(Nat)
-command fill (n : Nat) = for i in range(4000) { put cells[i] = append(range(18), n) }`,
-  };
-  await client.sendAll(
-    Object.entries(sources).map(([path, text]) =>
-      encodeContractCommand({ kind: "publish", path, source: `module ${path}\n${text}\n` }),
-    ),
-  );
+  await client.sendAll(publications);
   t.is((await ledger.send({ module: "till", command: "double(twice(21))" })).value, "84");
 });
 
@@ -357,26 +343,6 @@ test.serial("a gateway that cannot start with its new key says why, and tries un
   running = await start(url);
 });
 
-/** The most processor time of this thread between two turns of its event loop, in milliseconds. */
-async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
-  let [longest, last] = [0, threadMicros()];
-  const look = (): void => {
-    const now = threadMicros();
-    [longest, last] = [Math.max(longest, (now - last) / 1000), now];
-  };
-  const ticker = setInterval(look, 1);
-  await work().finally(() => clearInterval(ticker));
-  look();
-  return longest;
-}
-
-const yardstick = JSON.stringify(Array.from({ length: 20_000 }, (_, i) => ({ n: [i], t: `a${i}` })));
-
-/** How much slower this machine is right now than one on which parsing `yardstick` takes 17 ms; at least 1. */
-function slowness(): number {
-  return Math.max(1, processorMs(() => JSON.parse(yardstick)) / 17);
-}
-
 test.serial("a text that takes too long to check is declined, and validators answer it on request", async (t) => {
   const question = { module: "std/money", expression: doubling };
   for (const _ of ["first", "again"])
@@ -414,69 +380,13 @@ test.serial("a module that takes several turns is published, and read at once", 
   t.like((await read(`/v1/entries?from=${index}&limit=1`)).entries[0], { index, ok: true });
 });
 
-test.serial("no request keeps the gateway from others for 100 ms", async (t) => {
-  const main = `main(${keyOf(principal(1))})`;
-  const written = (n: string) => ({ module: "std/money", command: `transfer(${usd}, ${main}, ${main}, ${n})` });
-  const commands = Array.from({ length: 1000 }, (_, i) => ({
-    call: i % 2 === 0 ? pay(principal(1), `many ${i}`) : written(`${i}`),
-  }));
-  const members = Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`m${i}`, 0]));
-  const heavy = (command: string, args: object) => ({ call: { module: "heavy", command, args, gas: 5e6 } });
-  const echoes = { commands: Array(100).fill(heavy("echo", { xs: [] })) };
-  const echo = await post("/v1/commands", echoes.commands[0]);
-  const cases = [
-    ["rows", "/v1/commands?wait=60", heavy("fill", { n: 0 }), 200],
-    ["check", "/v1/query", { module: "std/money", expression: doubling }, 400],
-    ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
-    ["large results", "/v1/batch?wait=60", echoes, 200],
-    ["large results", "/v1/commands", "ObserveAccounts", 409],
-    ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
-    ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
-    ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
-    ["batch", "/v1/batch?wait=60", { commands }, 200],
-    ["batch", "/v1/batch?wait=60", { commands }, 200],
-    ["argument", "/v1/commands", { call: written(endless) }, 400],
-    ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
-    ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
-    ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
-    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
-    ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
-    ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
-    [
-      "depth",
-      "/v1/commands",
-      `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
-      400,
-    ],
-  ] as const;
-  // These take hundreds of turns, and garbage collection can prolong any of them. They run three times, and the median counts.
-  const long = cases.filter(([name]) => name === "batch" || name === "large results");
-  const runs = [cases, long, long].flatMap((some, round) => some.map((one) => ({ one, round })));
-  const measured = new Map(cases.map((one): [typeof one, number[]] => [one, []]));
-  // In each round, cases of one name share a key.
-  for (const { one, round } of runs) {
-    const [name, path, body, status] = one;
-    const request = {
-      method: "POST",
-      headers: { "Idempotency-Key": `turns of ${name} ${round}` },
-      body: typeof body === "string" ? body : JSON.stringify(body),
-    };
-    const before = slowness();
-    const ms = await longestTurnMs(async () => {
-      const answer = await fetch(url + path, request);
-      // In pieces: this thread is the gateway's too.
-      let text = "";
-      for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
-      t.is(answer.status, status, name);
-      await balanceOf("main");
-      if (request.body.includes(endless)) t.regex(text, /Gas/);
-    });
-    measured.get(one)?.push(ms / Math.max(before, slowness()));
-  }
-  for (const [[name], times] of measured) {
-    const text = `${name}: ${times.map(Math.round).join(", ")} ms`;
-    t.log(text);
-    t.true(median(times) < 100, text);
+// test/speed/gateway-turns.test.ts measures how long these keep the gateway from other requests.
+test.serial("heavy requests are answered or refused, and the gateway goes on", async (t) => {
+  for (const request of await heavyRequests(url, { pay, principal })) {
+    const { status, text } = await sendHeavy(url, request, 0);
+    t.is(status, request.status, request.name);
+    if (request.body.includes(endless)) t.regex(text, /Gas/);
+    await balanceOf("main");
   }
 });
 

@@ -1,19 +1,12 @@
 /** Every liar on the simulator is observed as the table says. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { isQuickTier } from "../search-size.ts";
 import { rows } from "./registry.ts";
 import { runInTests, runRow } from "./run-row.ts";
 import { liarsPage } from "./table.ts";
 
-/**
- * Lies about entries, elections, certificates, answers and members. The slow tier runs all rows, and the long form gives each row more
- * seeds (run-row.ts).
- */
-const quickRows = ["B01", "B09", "B17", "B23", "A5", "A19", "A28"];
-
 for (const row of rows) {
-  if (row.how !== "simulator" || (isQuickTier && !quickRows.includes(row.id))) continue;
+  if (row.how !== "simulator") continue;
   test(`${row.id}: ${row.name}`, async (t) => {
     const { failure, schedules, advice } = await runInTests(row);
     for (const line of advice) t.log(line);
@@ -33,15 +26,6 @@ test("a row searches on for an event that its saved seeds miss, and fails if no 
   t.regex(found.advice.join(), /save seed 2 for B17 with 4 nodes$/);
   const missed = await runRow({ ...short, somewhere: ["a miracle"] }, () => [1], 2);
   t.like(missed, { failure: 'B17: "a miracle" was done in no run', schedules: 2 });
-});
-
-test("the quick tier's rows run on the simulator", (t) => {
-  for (const id of quickRows)
-    t.like(
-      rows.find((row) => row.id === id),
-      { how: "simulator" },
-      id,
-    );
 });
 
 test("ids are unique, and README.md is up to date", (t) => {

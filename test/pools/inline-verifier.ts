@@ -15,7 +15,7 @@ export type InlineVerifier = Verifier & {
   readonly verifySync: (batch: SignatureBatch) => BatchVerdict;
 };
 
-/** Creates a verifier that works on the caller's thread, one batch at a time. Lanes have no effect. */
+/** Creates a verifier that works on the caller's thread, one batch at a time. Lanes have no effect, and `busyMs` stays 0. */
 export function createInlineVerifier(engine: Engine): InlineVerifier {
   let closed = false;
   let stats: VerifierStats = {
@@ -33,7 +33,6 @@ export function createInlineVerifier(engine: Engine): InlineVerifier {
   function verifySync(batch: SignatureBatch): BatchVerdict {
     if (closed) throw new Error("verifier is closed");
     assertBatch(batch);
-    const start = performance.now();
     const verdict = verifyBatch(engine, batch);
     stats = {
       ...stats,
@@ -41,7 +40,6 @@ export function createInlineVerifier(engine: Engine): InlineVerifier {
       checks: stats.checks + checkCount(batch),
       invalid: stats.invalid + verdict.valid.filter((valid) => valid === 0).length,
       leaves: stats.leaves + leafCount(batch),
-      busyMs: stats.busyMs + performance.now() - start,
     };
     return verdict;
   }

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { Point } from "@noble/ed25519";
 import test from "ava";
 import { createBatchEquation } from "../../pools/batch-equation.ts";
-import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { findInvalid } from "../../pools/find-invalid.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
@@ -10,35 +9,14 @@ import { generateKeyPair } from "../../pools/public-key.ts";
 import { numbersPerCheck } from "../../pools/signature-batch.ts";
 import { createSimdEngine } from "../../pools/simd.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
-import { medianOf, processorMs } from "../processor-time.ts";
 import { cases } from "../search-size.ts";
 import { batchOf, type OneCheck, oneByOne, together } from "./batch-of.ts";
 import { drawnHints } from "./drawn-hints.ts";
-import { drawsOf, kinds, type Signer } from "./mutated-checks.ts";
+import { drawsOf, kinds } from "./mutated-checks.ts";
 import { bytesOf, numberOf, smallOrderEncodings } from "./odd-encodings.ts";
+import { engine, honest, newSigner, signerOf, wrong } from "./signed-checks.ts";
 
-const engine: Engine = await loadEngine("simd");
 const { n: order } = Point.CURVE();
-
-const signers: readonly Signer[] = Array.from({ length: 16 }, newSigner);
-
-function newSigner(): Signer {
-  const { publicKey, secretSeed } = generateKeyPair();
-  return { key: publicKey, sign: (message) => engine.sign(message, secretSeed) };
-}
-
-const signerOf = (number: number): Signer => signers[number % signers.length] ?? newSigner();
-
-function honest(number: number, { key, sign }: Signer = signerOf(number), bytes = 100): OneCheck {
-  const message = Buffer.from(`message ${number}`.padEnd(bytes, "."));
-  return { key, message, signature: Uint8Array.from(sign(message)) };
-}
-
-/** R decodes and S is below the order, but the equation does not hold. */
-function wrong(number: number, signer?: Signer): OneCheck {
-  const check = honest(number, signer);
-  return { ...check, message: Buffer.concat([check.message, Buffer.from("!")]) };
-}
 
 test("every small-order key with every small-order R, however encoded, among honest and wrong ones", (t) => {
   const odd = smallOrderEncodings.flatMap((key) =>
@@ -270,26 +248,6 @@ test("the engine signs and checks without libsodium too", (t) => {
   const signature = Uint8Array.from(own.sign(message, secretSeed));
   t.true(own.verify(signature, message, publicKey));
   t.deepEqual(together(own, [{ signature, message, key: publicKey }, honest(1), wrong(2)]), [true, true, false]);
-});
-
-test("garbage costs at most three times what honest signatures do, each: the first batch of it, and the next", (t) => {
-  const honestBatch = batchOf(Array.from({ length: 256 }, (_, number) => honest(number)));
-  const garbage = batchOf(Array.from({ length: 256 }, (_, number) => wrong(number)));
-  const valid = new Uint8Array(256);
-  const msOf = (batch: typeof garbage): number => processorMs(() => engine.many?.verify(batch, 0, 256, valid));
-  const ratio = medianOf(5, () => {
-    const sums = { honest: 0, first: 0, next: 0 };
-    for (let round = 0; round < 20; round++) {
-      // The first honest one only makes blocks long again.
-      msOf(honestBatch);
-      sums.honest += msOf(honestBatch);
-      sums.first += msOf(garbage);
-      sums.next += msOf(garbage);
-      t.false(valid.includes(1));
-    }
-    return Math.max(sums.first, sums.next) / sums.honest;
-  });
-  t.true(ratio <= 3, `${ratio}`);
 });
 
 function raise(): never {

@@ -122,9 +122,7 @@ test("statistics count what was done, and nothing is left waiting", async (t) =>
   });
   const own = createInlineVerifier(engine);
   t.is((await own.verify(sampleBatch(engine, 5, (number) => number === 0))).valid.length, 5);
-  const { busyMs, ...stats } = own.stats();
-  t.true(busyMs > 0);
-  t.deepEqual(stats, {
+  t.deepEqual(own.stats(), {
     threads: 0,
     queued: 0,
     queuedByLane: [0, 0, 0],
@@ -133,6 +131,7 @@ test("statistics count what was done, and nothing is left waiting", async (t) =>
     checks: 5,
     invalid: 1,
     leaves: 5,
+    busyMs: 0,
   });
 });
 

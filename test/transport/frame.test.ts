@@ -157,12 +157,14 @@ test("a length above the limit is refused by its header alone, up to 2^64 - 1", 
 });
 
 test("announcing a long frame allocates little, and bytes that come at most their fourfold", (t) => {
-  const before = process.memoryUsage().arrayBuffers;
   const reader = createFrameReader("stream", 2 ** 30);
   t.true(reader.feed(lengthHeader(2n ** 30n)).ok);
-  t.true(process.memoryUsage().arrayBuffers - before < 2 ** 20);
-  for (let sent = 0; sent < 32; sent++) t.true(reader.feed(Buffer.alloc(32 * 1024)).ok);
-  t.true(process.memoryUsage().arrayBuffers - before < 16 * 2 ** 20);
+  t.true(reader.unfinishedBytes() <= 64 * 1024);
+  const chunk = Buffer.alloc(32 * 1024);
+  for (let sent = chunk.length; sent <= 2 ** 20; sent += chunk.length) {
+    t.true(reader.feed(chunk).ok);
+    t.true(reader.unfinishedBytes() >= sent && reader.unfinishedBytes() <= 4 * sent);
+  }
   t.true(reader.midFrame());
 });
 

@@ -1,5 +1,4 @@
 /** The outcome tree against the recursive definitions of RFC 9162, and the applier's part of it against the whole. */
-import { setTimeout } from "node:timers/promises";
 import test from "ava";
 import { isRunning } from "../../actors/applier/leaf-queue.ts";
 import {
@@ -15,6 +14,7 @@ import { recentLeaves } from "../../actors/applier/tree-nodes.ts";
 import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type NodeAt, outcomeLeaf, pathAt, rootAt, rootOfPath } from "../../wire/outcome-tree.ts";
+import { eventually } from "../eventually.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
@@ -100,7 +100,7 @@ test("the hashing thread gives the same roots, with runs and outcomes of any len
     const worker = startHasher("test", queue, t.fail);
     t.teardown(async () => void (await worker.terminate()));
   });
-  while (helped.queue !== undefined && !isRunning(helped.queue)) await setTimeout(10);
+  await eventually("the hashing thread", () => helped.queue === undefined || isRunning(helped.queue));
   // The long outcomes fill the queue and wrap around it, and the longest do not fit into it.
   const lengths = [0, 7, 90, 700, 300_000, 900_000, 1_100_000];
   const run = fc.record({

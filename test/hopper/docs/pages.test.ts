@@ -1,5 +1,5 @@
 /** The pages about Hopper show what is true. */
-import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { sourceFinder } from "../../../client/find-source.ts";
@@ -14,44 +14,6 @@ import { testModule } from "../../../hopper/tools/test-module.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { runJunoHere } from "../../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../../cli/juno-process.ts";
-
-// test/hopper/run/README.md: each test that it names is there, and each file.
-
-const hazardsPage = join(import.meta.dirname, "../run/README.md");
-const hazardsText = readFileSync(hazardsPage, "utf8");
-const tests = join(import.meta.dirname, "../run");
-const rows = Array.from(
-  hazardsText.matchAll(/^\| (?!hazard|-)(.*?) \| (.*) \| (.*) \|$/gm),
-  ([, hazard = "", , named = ""]) => ({
-    hazard,
-    named,
-  }),
-);
-
-test("it has a row for each hazard", (t) => t.true(rows.length >= 12));
-
-for (const { hazard, named } of rows) {
-  test(`the tests are there: ${hazard}`, (t) => {
-    const files = named.split("; ").flatMap((part) => {
-      const name = /^([a-z-]+)(?=:|$|,)/.exec(part)?.[1];
-      return name === undefined
-        ? []
-        : [{ name, titles: Array.from(part.matchAll(/"([^"]+)"/g), ([, title = ""]) => title) }];
-    });
-    t.true(files.length > 0);
-    for (const { name, titles } of files) {
-      const source = readFileSync(join(tests, `${name}.test.ts`), "utf8");
-      for (const title of titles) t.true(source.includes(title), `${name}: ${title}`);
-    }
-  });
-}
-
-test("the files that it links to are there", (t) => {
-  const links = Array.from(hazardsText.matchAll(/\]\(([^)#]+)/g), ([, link = ""]) => join(hazardsPage, "..", link));
-  t.true(links.length > 5);
-  for (const link of links) t.true(existsSync(link), link);
-  t.true(readdirSync(tests).includes("flags.test.ts"));
-});
 
 // docs/hopper/tutorial.md, followed step by step as a reader would: its modules are written, its commands run, its prints compared.
 

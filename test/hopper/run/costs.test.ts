@@ -1,7 +1,5 @@
-/** Gas: the table of costs, and the time that gas pays for. */
+/** The table of gas costs. test/speed/gas.test.ts measures the time that gas pays for. */
 import test from "ava";
-import { gasCases } from "../../../bench/parts/gas-cases.ts";
-import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../../bench/parts/gas-price.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { costTableHash, costTableText, rules1 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
@@ -9,7 +7,6 @@ import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
-import { medianOf } from "../../processor-time.ts";
 import { signatures } from "../../state-machine/step-contracts.ts";
 
 // The cost table has a hash, which is part of every state.
@@ -73,52 +70,4 @@ test("twice the digits cost four times the gas", (t) => {
   const [small, long, twice] = ["7", "9".repeat(4816), "9".repeat(9632)].map(gasOfShowing);
   t.is((long ?? 0) - (small ?? 0), 250 ** 2 - 1);
   t.is((twice ?? 0) - (small ?? 0), 500 ** 2 - 1);
-});
-
-// No gas buys much more processor time than the gas of a plain loop does. Both are measured in turns, so load cancels out.
-
-/** A hot loop is the fastest way to use gas. Most others take two to ten times as long, and the slowest 20 to 25 times. */
-const timesMost = 40;
-const measurements = 3;
-/** The gas of each run, which takes some milliseconds. */
-const gas = 600_000;
-
-type Sized = { readonly run: RunCase; readonly rounds: number };
-
-const sized = (run: RunCase): Sized => ({ run, rounds: roundsFor(run, gas) });
-
-function runnerNamed(wanted: string): RunCase {
-  const found = gasCases.find(({ name }) => name === wanted);
-  if (found === undefined) throw new Error(`no case ${wanted}`);
-  return runnerOf(found);
-}
-
-/** For each run, its median time for a unit of gas divided by the loop's. One run of the loop varies fivefold, so the mean of all counts. */
-function timesLoop(runs: readonly Sized[]): number[] {
-  const loop = runnerNamed("empty loop");
-  const loopRounds = roundsFor(loop, gas);
-  let loopSum = 0;
-  const medians = runs.map(({ run, rounds }) =>
-    medianOf(measurements, () => {
-      loopSum += nsPerGas(loop, loopRounds);
-      return nsPerGas(run, rounds);
-    }),
-  );
-  const loopNs = loopSum / (runs.length * measurements);
-  return medians.map((ns) => ns / loopNs);
-}
-
-test(`for the same gas, nothing takes ${timesMost} times as long as a loop`, (t) => {
-  for (const [i, times] of timesLoop(gasCases.map((one) => sized(runnerOf(one)))).entries())
-    t.true(times < timesMost, `${gasCases[i]?.name} takes ${times.toFixed(1)} times as long as a loop`);
-});
-
-test("the measurement finds a price that is a hundred times too low", (t) => {
-  const run = runnerNamed("utf8 of €");
-  const cheap: RunCase = (times) => {
-    const { gas: paid, ns } = run(times);
-    return { gas: paid / 100, ns };
-  };
-  const [times = 0] = timesLoop([{ ...sized(run), run: cheap }]);
-  t.true(times >= timesMost, `${times}`);
 });

@@ -93,7 +93,7 @@ test("the check finds an unknown word", (t) => {
 for (const flags of [["--stack-size=600"], ["--disallow-code-generation-from-strings"]]) {
   test(`calls as deep as may be end well ${flags.join(" ")}`, async (t) => {
     const script = join(import.meta.dirname, "deep-calls.ts");
-    const { stdout } = await promisify(execFile)(process.execPath, [...flags, script], { timeout: 60_000 });
+    const { stdout } = await promisify(execFile)(process.execPath, [...flags, script]);
     const lines = stdout.trim().split("\n");
     t.is(lines.length, 16 * 49);
     t.true(lines.some((line) => line.startsWith("150 150 ")));

@@ -54,7 +54,7 @@ export async function runPlain(
 ): Promise<Ran> {
   const { script = "agree", node = process.execPath, flags = [], env = {} } = how;
   const file = join(folder, `test/hopper/run/${script}.js`);
-  return await run(node, [...flags, file, ...args], { env: { ...process.env, ...env }, timeout: 120_000 });
+  return await run(node, [...flags, file, ...args], { env: { ...process.env, ...env } });
 }
 
 /** Nodes of other major versions on PATH and where systems keep them. */

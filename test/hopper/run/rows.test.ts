@@ -11,36 +11,12 @@ import { pageRowsMax } from "../../../hopper/run/tables/page.ts";
 import { type FrozenTable, Table } from "../../../hopper/run/tables/table.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { seeded } from "../../chaos/seeded.ts";
-import { medianOf, processorMs } from "../../processor-time.ts";
-
-// Rows are found by their keys in about the same time however many there are, and however long the keys.
-
-const textToNat = { name: "t", key: { of: "Text" }, value: { of: "Nat" }, withFunctions: false } as const;
-const rows = 1200;
-
-/** Keys of this length, which differ only at their ends. */
-function keysOf(letters: number): readonly string[] {
-  return Array.from({ length: rows }, (_, i) => `${"x".repeat(letters - 5)}${10_000 + i}`);
-}
-
-/** Processor time to put each row and to look it up again, in milliseconds. */
-function timeOf(letters: number): number {
-  const table = new Table("a/t", textToNat, [], homeOf(sha256));
-  return processorMs(() => {
-    for (const [i, key] of keysOf(letters).entries()) table.set(key, i);
-    for (const key of keysOf(letters)) table.row(key);
-  });
-}
-
-test("rows with keys of 17,000 letters take less than 10 times as long as with 16,000", (t) => {
-  const ratio = medianOf(3, () => timeOf(17_000) / timeOf(16_000));
-  t.true(ratio < 10, ratio.toFixed(1));
-});
+import { keysOf, textToNat } from "./long-keys.ts";
 
 test("rows with long keys are found, removed and reported by their bytes", (t) => {
   const table = new Table("a/t", textToNat, [], homeOf(sha256));
   // Bytes of a key are its letters and three before them.
-  const keys = [16_379, 16_380, 16_381, 16_382, 40_000].flatMap((letters) => keysOf(letters).slice(0, 2));
+  const keys = [16_379, 16_380, 16_381, 16_382, 40_000].flatMap((letters) => keysOf(letters, 2));
   for (const [i, key] of keys.entries()) table.set(key, i);
   t.is(table.size, keys.length);
   for (const [i, key] of keys.entries()) t.is(table.row(key)?.value, i);

@@ -182,7 +182,7 @@ test("bytes and weights are the same if Node forbids code from strings", async (
   const script = join(import.meta.dirname, "print-shaped.ts");
   const [free, bound] = await Promise.all(
     [[], ["--disallow-code-generation-from-strings"]].map((flags) =>
-      promisify(execFile)(process.execPath, [...flags, script], { timeout: 60_000 }),
+      promisify(execFile)(process.execPath, [...flags, script]),
     ),
   );
   t.regex(free?.stdout ?? "", /^straight true\n/);

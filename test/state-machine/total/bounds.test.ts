@@ -1,42 +1,37 @@
-/** Under rules 3 the time, memory and outcome of a command are bounded. With JUNO_COSTLY=all, every costly log is timed. */
+/** From rules 3 on, the work, memory and outcome of a command are bounded. test/speed/gas.test.ts times the same logs. */
 
 import test from "ava";
 import { nameLettersMax } from "../../../hopper/check/reader/tokens.ts";
 import { tightBounds } from "../../../hopper/ir/cost-table.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { openRowsMax, openWeightMax } from "../../../hopper/run/tables/open-rows.ts";
-import { takesLessThan } from "../../processor-time.ts";
-import { costlyCalls, costlyModules, longRowsMax, replacedLongNumbers } from "./costly-logs.ts";
+import { isLongForm } from "../../search-size.ts";
+import { costlyCalls, costlyModules, longRowsMax, printedLongRows, replacedLongNumbers } from "./costly-logs.ts";
 import { apply, call, type Host, publish, startHost } from "./host.ts";
 
-const alwaysTimed =
+const hasAllLogs = isLongForm || process.env.JUNO_COSTLY === "all";
+const inShortForm =
   /callers of|in many messages|often incomplete|reading large|(dividing|multiplying) whole|empty lists|quorum|evidence|in a pattern|equalities|many parameters$|renames|uses of keys with many c/;
 
 for (const [what, log] of Object.entries({ ...costlyModules, ...costlyCalls })) {
-  if (process.env.JUNO_COSTLY !== "all" && !alwaysTimed.test(what)) continue;
-  test.serial(`less than a second of processor time: ${what}`, (t) => {
+  if (!hasAllLogs && !inShortForm.test(what)) continue;
+  test(`a costly log succeeds or ends at a limit: ${what}`, (t) => {
     const host = startHost({ rules: newestRules, validators: 1, openRowsMax: 0 });
     const entries = log();
     for (const entry of entries) {
-      takesLessThan(t, 1_000, () => {
-        const { ok, text } = apply(host, entry);
-        t.true(ok || (entry === entries.at(-1) && /too long|OutOfGas|TooMany/.test(text)), text);
-      });
+      const { ok, text } = apply(host, entry);
+      t.true(ok || (entry === entries.at(-1) && /too long|OutOfGas|TooMany/.test(text)), text);
     }
   });
 }
 
-// A call that runs out of gas prints nothing, so these have to succeed. Rules 5 do not charge for digits, and allow more rows.
-for (const [rules, rows] of [
-  [5, 250],
-  [newestRules, longRowsMax],
-] as const) {
-  test.serial(`rules ${rules} print ${rows} replaced long numbers in less than a second`, (t) => {
+for (const [rules, rows] of printedLongRows) {
+  test(`rules ${rules} print ${rows} replaced long numbers`, (t) => {
     const host = startHost({ rules, validators: 1, openRowsMax: 0 });
-    const printedRows: number[] = [];
-    for (const entry of replacedLongNumbers(rows))
-      takesLessThan(t, 1_000, () => printedRows.push(apply(host, entry).diff.length));
-    t.deepEqual(printedRows, [0, rows, rows]);
+    t.deepEqual(
+      replacedLongNumbers(rows).map((entry) => apply(host, entry).diff.length),
+      [0, rows, rows],
+    );
   });
 }
 

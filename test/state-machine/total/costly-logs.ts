@@ -1,4 +1,6 @@
 /** Short logs whose last command takes as much time as its gas and its size allow. */
+
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { call, type Entry, many, publish } from "./host.ts";
 
 type Logs = Readonly<Record<string, () => readonly Entry[]>>;
@@ -147,6 +149,12 @@ pub proc p (k : lib.E) -> List(Nat) reads ${many(150, (i) => `t${i}`, ",")} = [$
 
 /** The most rows of `replacedLongNumbers` that a command can pay for under the newest rules. */
 export const longRowsMax = 57;
+
+/** A call that runs out of gas prints nothing, so these have to succeed. Rules 5 do not charge for digits, and allow more rows. */
+export const printedLongRows: readonly (readonly [rules: number, rows: number])[] = [
+  [5, 250],
+  [newestRules, longRowsMax],
+];
 
 /** Writes long numbers and replaces them, so that the last outcome prints two for each row. */
 export function replacedLongNumbers(rows: number): readonly Entry[] {

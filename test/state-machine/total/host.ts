@@ -62,6 +62,12 @@ export function restore(host: Host): void {
   host.machine = machineOf(host.setup, host.machine.snapshot());
 }
 
+/** Turns all open rows into bytes. The host needs `openRowsMax: 0`. */
+export function pack({ machine }: Host): void {
+  const { openRows } = machine.contracts.machine.home;
+  while (openRows.count > 0) openRows.trim();
+}
+
 /** Throws if a client could not receive or read the outcome. */
 export function apply(host: Host, entry: Entry): Outcome {
   const { machine, setup } = host;

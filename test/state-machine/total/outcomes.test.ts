@@ -1,7 +1,7 @@
 /** Commands and queries at the edges of the state machine have an outcome, which is the same on every node. */
 import test from "ava";
+import { withinAllowance } from "../../../hopper/core/budget.ts";
 import { unansweredText } from "../../../state-machine/state-machine.ts";
-import { threadMicros } from "../../processor-time.ts";
 import { apply, ask, call, clock, many, publish, restore, sent, startHost } from "./host.ts";
 import { chains, rowTypes, store } from "./random-log.ts";
 
@@ -74,7 +74,7 @@ test("under rules 3 the time survives a change of f and a restore, and does not 
   t.is(host.machine.now(), 9000);
 });
 
-test("a query that is checked alone has the answer of one that is checked with its module, in a fraction of the time", (t) => {
+test("a query that is checked alone has the answer of one that is checked with its module, in a fraction of the steps", (t) => {
   for (const rules of [1, 3]) {
     const host = startHost({ rules, validators: 1 });
     const padding = many(200, (i) => `fn f${i} (n : Nat) -> Nat = n + ${i}`);
@@ -87,14 +87,17 @@ test("a query that is checked alone has the answer of one that is checked with i
       "n - 3",
       "let g : (Nat) -> Nat = (x) => f1(x)\n  g(n)",
     ];
-    const askAll = (ending: string): { readonly answers: readonly string[]; readonly microseconds: number } => {
-      const start = threadMicros();
-      const answers = values.map((value) => ask(host, "a", `let n = 2\n  ${value}${ending}`));
-      return { answers, microseconds: threadMicros() - start };
-    };
-    const [whole, alone] = [askAll("\nfn more () -> Nat = 1"), askAll("")];
-    t.notRegex(whole.answers.join(), /Error/);
-    t.deepEqual(alone.answers, whole.answers);
-    t.true(2 * alone.microseconds < whole.microseconds, `${alone.microseconds} and ${whole.microseconds} µs`);
+    const askAll = (ending: string, steps: number) =>
+      values.map((value) => withinAllowance(steps, () => ask(host, "a", `let n = 2\n  ${value}${ending}`)));
+    const declaration = "\nfn more () -> Nat = 1";
+    const fewSteps = 2_000;
+    const alone = askAll("", fewSteps);
+    t.deepEqual(
+      askAll(declaration, 10 * fewSteps),
+      values.map(() => undefined),
+    );
+    const whole = askAll(declaration, Number.POSITIVE_INFINITY);
+    t.notRegex(whole.join(), /Error/);
+    t.deepEqual(alone, whole);
   }
 });

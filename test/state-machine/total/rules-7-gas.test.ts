@@ -1,4 +1,4 @@
-/** The gas that rules 7 add, in both evaluators and on rows in any form. stored-prices.test.ts compares gas with time. */
+/** The gas that rules 7 add, in both evaluators and on rows in any form. test/speed/stored-prices.test.ts compares gas with time. */
 import test from "ava";
 import { encodeInt, encodeText, head } from "../../../hopper/run/codec/canonical.ts";
 import * as keyed from "../keyed-ledger.ts";

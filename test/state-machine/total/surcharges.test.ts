@@ -1,4 +1,4 @@
-/** The gas that rules 5 add, in both evaluators. prices.test.ts compares gas with time. */
+/** The gas that rules 5 add, in both evaluators. test/speed/prices.test.ts compares gas with time. */
 import test from "ava";
 import { apply, call, publish, startHost } from "./host.ts";
 

@@ -1,4 +1,4 @@
-/** Work on a value ends with the gas. These tests count visits to parts; prices.test.ts measures time. */
+/** Work on a value ends with the gas. These tests count visits to parts; test/speed/prices.test.ts measures time. */
 import test from "ava";
 import { limits, sizeCharges } from "../../../hopper/ir/cost-table.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
@@ -6,7 +6,6 @@ import { weight } from "../../../hopper/run/compare.ts";
 import { execute } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
-import { threadMicros } from "../../processor-time.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { apply, ask, call, type Host, publish, restore, startHost, withGas } from "./host.ts";
 import { sharedValueLog, uses } from "./shared-values.ts";
@@ -102,30 +101,6 @@ test("a weight and its fault do not depend on which parts are shared", (t) => {
     }
   }
   t.deepEqual([...endings].sort(), ["Error: DepthExceeded", "Error: TooLarge", "weight"]);
-});
-
-test("long numbers that share their lowest bits take no longer than others", (t) => {
-  const { machine } = hostWith("table t : List(Nat) => Nat\ncommand look (a : List(Nat)) = find t[a]").machine
-    .contracts;
-  const circumstances = { signers: new Set<string>(), now: 0, gasLimit: limits.gas };
-  const timeOf = (length: number, factor: bigint): number => {
-    const items = Array.from({ length }, (_, i) => BigInt(i + 1) * factor);
-    const times = [1, 2, 3].map(() => {
-      const start = threadMicros();
-      t.is(execute(machine, "a", "look", [{ items }], circumstances).failure, undefined);
-      return threadMicros() - start;
-    });
-    return Math.min(...times);
-  };
-  // Encoding caches the shorter numbers, and weighing only the longer ones.
-  for (const [length, factor] of [
-    [8000, 2n ** 256n],
-    [3500, 2n ** 2048n],
-  ] as const) {
-    const ordinary = timeOf(length, factor + 1n);
-    const colliding = timeOf(length, factor);
-    t.true(colliding < 5 * ordinary, `${colliding} µs against ${ordinary} µs`);
-  }
 });
 
 test("both evaluators end generated calls on shared values alike, with any gas", (t) => {

@@ -1,46 +1,10 @@
-/** Every node checks each published module, so checking has to be fast, and its work bounded. */
-import test from "ava";
+/** Modules that try to keep the checker busy. */
 import { lowerTests, lowerWithinBudget } from "../../../hopper/lower/lower-module.ts";
-import { takesLessThan } from "../../processor-time.ts";
-import { accepted, check } from "./modules.ts";
-
-/** A module of some 500 lines: types, tables, procs and commands, over and over. */
-function generated(lines: number): string {
-  const parts = ["module big"];
-  for (let i = 0; parts.join("\n").split("\n").length < lines; i++) {
-    parts.push(`data P${i} = P${i} { owner : Principal, n : Nat } | Q${i}(List(Nat))
-asset A${i} = A${i} { n : Nat }
-table t${i} : (a : Id, b : Nat) => A${i}
-fn sum${i} (p : P${i}) -> Nat =
-  match p {
-    P${i} { n, .. } => n + 1
-    Q${i}(xs) => for x in xs, acc = 0 { acc + x * 2 }
-  }
-fn join${i} (a, b : A${i}) -> A${i} =
-  match a, b { A${i}(x), A${i}(y) => A${i}(x + y) }
-proc move${i} (a, b : Id, n : Nat) -> () =
-  let c = take t${i}[a, n] else None
-  let d = if c.n < 10 then join${i}(c, A${i}(1)) else c
-  put t${i}[b, n] = d
-command go${i} (a, b : Id, n : Nat) =
-  require n > 0 && n < 100 else Range
-  move${i}(a, b, n)
-  move${i}(b, a, n)`);
-  }
-  return `${parts.join("\n")}\n`;
-}
-
-test.serial("500 lines are checked in less than half a second", (t) => {
-  const source = generated(500);
-  accepted(source);
-  takesLessThan(t, 500, () => {
-    accepted(source);
-  });
-});
+import { check } from "./modules.ts";
 
 const arguments40 = chain((i) => `data D${i} (A : Data) = D${i}(${i === 0 ? "A" : `D${i - 1}((A, A))`})`, 40);
 
-const hostile: readonly (readonly [string, string])[] = [
+const bodies: readonly (readonly [string, string])[] = [
   ["types that double", `fn f (x : Nat) -> Nat =\n${doubling(60)}  1\n`],
   ["a sum of 100,000 parts", `fn f () -> Nat = ${Array(100_000).fill("1").join(" + ")}\n`],
   ["10,000 statements", `fn f (n : Nat) -> Nat =\n${"  let m = n\n".repeat(10_000)}  n\n`],
@@ -94,14 +58,12 @@ function ways(columns: number): string {
   return `fn f (${names.join(", ")} : Bool) -> Nat =\n  match ${names.join(", ")} {\n${rows.map((r) => `    ${r} => 1\n`).join("")}    ${names.map(() => "_").join(", ")} => 0\n  }\n`;
 }
 
-for (const [what, body] of hostile) {
-  test.serial(`checking ends in bounded time with ${what}`, (t) => {
-    const source = `module hostile\n${body}`;
-    takesLessThan(t, 3_000, () => {
-      t.notThrows(() => {
-        const checked = check(source);
-        if (checked.ok && lowerWithinBudget(checked.module) !== null) lowerTests(checked.module);
-      });
-    });
-  });
+export const hostileModules: readonly (readonly [what: string, source: string])[] = bodies.map(([what, body]) => [
+  what,
+  `module hostile\n${body}`,
+]);
+
+export function checkAndLower(source: string): void {
+  const checked = check(source);
+  if (checked.ok && lowerWithinBudget(checked.module) !== null) lowerTests(checked.module);
 }

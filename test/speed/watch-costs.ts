@@ -1,10 +1,8 @@
-/** Runs a target on one input and checks for exceptions, long processor time and large allocations. */
+/** Runs a target on one input and checks for long processor time and large allocations. */
 import { getHeapStatistics } from "node:v8";
-import { median } from "../processor-time.ts";
-import type { Target, Verdict } from "./target.ts";
-
-export type Watched =
-  { readonly ok: true; readonly verdict: Verdict; readonly ms: number } | { readonly ok: false; readonly flaw: string };
+import type { Watched } from "../fuzz/run-target.ts";
+import type { Target, Verdict } from "../fuzz/target.ts";
+import { median } from "./processor-time.ts";
 
 /** In processor time of this thread, which does not depend on other processes. */
 const stallMs = 50;
@@ -14,18 +12,14 @@ const bytesPerByte = 64;
 /** Garbage collection and compiling disturb single runs, so the medians of this many runs count. */
 const runs = 3;
 
-export function watched(target: Target, input: Uint8Array): Watched {
-  let all: readonly [Run, ...Run[]];
-  try {
-    all = [measured(target, input), ...Array.from({ length: runs - 1 }, () => measured(target, input))];
-  } catch (error) {
-    return { ok: false, flaw: error instanceof Error ? `threw ${error.stack ?? error.message}` : `threw ${error}` };
-  }
+export function watchCosts(target: Target, input: Uint8Array): Watched {
+  const first = measured(target, input);
+  const all = [first, ...Array.from({ length: runs - 1 }, () => measured(target, input))];
   const [ms, bytes] = [median(all.map((run) => run.ms)), median(all.map((run) => run.bytes))];
   if (ms > stallMs) return { ok: false, flaw: `took ${ms.toFixed(0)} ms` };
   if (bytes > (target.allocatedBytesMax ?? spareBytes + input.length * bytesPerByte))
     return { ok: false, flaw: `allocated ${bytes} bytes for ${input.length}` };
-  return { ok: true, verdict: all[0].verdict, ms };
+  return { ok: true, verdict: first.verdict, ms };
 }
 
 type Run = { readonly verdict: Verdict; readonly ms: number; readonly bytes: number };

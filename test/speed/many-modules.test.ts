@@ -3,8 +3,8 @@ import test from "ava";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { type Contracts, createContracts } from "../../state-machine/contracts.ts";
-import { medianOf, processorMs } from "../processor-time.ts";
-import { applyContractCommand, given, signatures, stepBy } from "./step-contracts.ts";
+import { applyContractCommand, given, signatures, stepBy } from "../state-machine/step-contracts.ts";
+import { medianOf, processorMs } from "./processor-time.ts";
 
 function publish(contracts: Contracts, path: string, source: string): void {
   const { ok, text } = stepBy(contracts, [], { kind: "publish", path, source: `module ${path}\n${source}` });

@@ -1,15 +1,15 @@
 /** No command takes longer than its price allows: followers rely on that when they bound a leader's batches. */
 
 import test, { type ExecutionContext } from "ava";
-import { newestRules } from "../../../hopper/ir/rules.ts";
-import { mayPublish } from "../../../state-machine/contract-command.ts";
-import { expectedWork, slowestFactor } from "../../../state-machine/expected-work.ts";
-import { processorMs, takesLessThan } from "../../processor-time.ts";
-import { cases, searchSeed } from "../../search-size.ts";
-import { costlyCalls, costlyModules } from "./costly-logs.ts";
-import { apply, type Entry, type Host, type Setup, startHost, withGas } from "./host.ts";
-import { randomLog } from "./random-log.ts";
-import { sharedValueLog, uses } from "./shared-values.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
+import { mayPublish } from "../../state-machine/contract-command.ts";
+import { expectedWork, slowestFactor } from "../../state-machine/expected-work.ts";
+import { cases, searchSeed } from "../search-size.ts";
+import { costlyCalls, costlyModules } from "../state-machine/total/costly-logs.ts";
+import { apply, type Entry, type Host, type Setup, startHost, withGas } from "../state-machine/total/host.ts";
+import { randomLog } from "../state-machine/total/random-log.ts";
+import { sharedValueLog, uses } from "../state-machine/total/shared-values.ts";
+import { processorMs, takesLessThan } from "./processor-time.ts";
 
 /** For compiling code at its first use. Repeated commands get no such allowance. */
 const firstUseMs = 60;

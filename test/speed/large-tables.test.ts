@@ -3,10 +3,10 @@ import { createPastRows } from "../../gateway/replica/past-rows.ts";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { threadMicros } from "../processor-time.ts";
 import { keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
+import { threadMicros } from "./processor-time.ts";
 
-/** `JUNO_ROWS=1000000` is the long form. */
+/** `JUNO_ROWS=1000000` measures a larger table. */
 const many = Number(process.env.JUNO_ROWS ?? 200_000);
 
 /** Returns a function that gives the processor time of one page. All rows are packed before: a small table would soon have all open. */
