@@ -2,12 +2,12 @@
 import test from "ava";
 import { importWith } from "../mutants/load-mutant.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { simulate } from "./simulation.ts";
 
 test.serial("all honest parties reach the public head, each key pays once, and every answer is true", (t) => {
   const seen = new Set<string>();
-  for (let seed = searchSeed; seed < searchSeed + cases(30); seed++) {
+  for (let seed = searchSeed; seed < searchSeed + cases(isLongForm ? 30 : 10); seed++) {
     const report = simulate(seed);
     t.is(report.failure, undefined, `seed ${seed}`);
     for (const one of report.seen) seen.add(one);
@@ -26,8 +26,8 @@ test.serial("all honest parties reach the public head, each key pays once, and e
     ...["a crash before a write", "a crash after a write", "a false outcome is refused", "a stranger is refused"],
     ...["steps are fetched", "false steps are fetched"],
   ];
-  // Other seeds need not meet all of these in so few runs.
-  if (searchSeed === 1)
+  // Other seeds, or fewer, need not meet all of these.
+  if (searchSeed === 1 && isLongForm)
     t.deepEqual(
       wanted.filter((one) => !seen.has(one)),
       [],

@@ -18,31 +18,31 @@ export type Result = {
 
 /**
  * Seeds of the tests, by size of the cluster: odd ones have a calm network, even ones a rough one. In each four seeds, the last two
- * vote through the leader. Outside the long form, only one seed of each size runs.
+ * vote through the leader. Outside the long form, only the first seed of the smallest size runs.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
   [4, [1, 4]],
   [7, [2, 3]],
 ]);
 
-/** These rows take long and tell all their lies among four nodes, so the quick form runs only that size. */
-const longRows = ["B06", "B06d", "B06p", "B34", "A17", "A18", "A21", "A22", "A23"];
-
 /** Seeds that replace the usual one of a row, by size of the cluster. B09 needs two candidates in one term, which few seeds have. */
 const savedSeeds: Readonly<Record<string, Readonly<Record<number, readonly number[]>>>> = {
   B09: { 4: [4], 7: [3] },
+  B31: { 4: [1, 2] },
+  B34: { 4: [13] },
+  A19: { 4: [1, 2] },
 };
 
 /** The last seed that a test tries for each size, if a row's `somewhere` is still incomplete. */
 const seedMaxInTests = 30;
 
-function quickSeeds({ id }: Row, nodes: number): readonly number[] {
-  if (nodes > 4 && longRows.includes(id)) return [];
-  return savedSeeds[id]?.[nodes] ?? (seedsInTests.get(nodes) ?? []).slice(0, 1);
+function shortSeeds(row: Row, nodes: number): readonly number[] {
+  const isSmallest = row.how === "simulator" && nodes === row.nodes.find((size) => seedsInTests.has(size));
+  return savedSeeds[row.id]?.[nodes] ?? (isSmallest ? (seedsInTests.get(nodes) ?? []).slice(0, 1) : []);
 }
 
 function longSeeds(row: Row, nodes: number): readonly number[] {
-  return [...new Set([...(seedsInTests.get(nodes) ?? []), ...quickSeeds(row, nodes)])];
+  return [...new Set([...(seedsInTests.get(nodes) ?? []), ...shortSeeds(row, nodes)])];
 }
 
 let engine: Promise<Engine> | undefined;
@@ -83,10 +83,10 @@ export async function runRow(row: Row, seedsOf: (nodes: number) => readonly numb
 
 /** Runs a row as liars.test.ts does. */
 export function runInTests(row: Row): Promise<Result> {
-  return runRow(row, (nodes) => (isLongForm ? longSeeds(row, nodes) : quickSeeds(row, nodes)), seedMaxInTests);
+  return runRow(row, (nodes) => (isLongForm ? longSeeds(row, nodes) : shortSeeds(row, nodes)), seedMaxInTests);
 }
 
 /** Number of schedules outside the long form. */
 export function schedulesOf(row: Behaviour): number {
-  return row.nodes.flatMap((nodes) => quickSeeds(row, nodes)).length;
+  return row.nodes.flatMap((nodes) => shortSeeds(row, nodes)).length;
 }

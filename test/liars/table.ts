@@ -15,8 +15,8 @@ Byzantine members in the tests, and what has to be observed of each, besides eve
     npm run twins -- --scenarios 5000 --seed 1   larger ones, drawn at random
 
 A row on the simulator runs for clusters of several sizes, on a calm network and on one that loses, duplicates and reorders. \`npx ava test/liars/liars.test.ts\`
-runs four nodes on the first and, except in some long rows, seven on the second. The slow tier does the same, and the quick tier does it for a few rows.
-The nightly run (\`./scripts/test.sh --repeats\`) has these two sizes on both networks, and \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
+runs four nodes on the first, as the gate does.
+Its long form (\`JUNO_SEARCH=1\`), which runs at night, has four and seven nodes on both networks, and \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
 
 **Twins** are two copies of a node with one key, in partitions and under leaders that a scenario names ([twins](twins)). Four nodes over
 three terms make 147,456 scenarios. Each must stay safe, and commit again once the partitions end.

@@ -2,6 +2,7 @@
 import test from "ava";
 import type { NodeId } from "../../wire/types.ts";
 import { createStory, type Reign } from "../liars/story.ts";
+import { isLongForm } from "../search-size.ts";
 import { type Adversary, nobody } from "./adversary.ts";
 import { calm, type Options } from "./options.ts";
 import { postNow } from "./sim-node.ts";
@@ -53,7 +54,7 @@ function reignsWith(breaks: readonly Break[], options: Partial<Options> & Pick<O
 }
 
 test("one link that stays broken deposes no leader", (t) => {
-  for (const nodes of [3, 4]) {
+  for (const nodes of isLongForm ? [3, 4] : [4]) {
     for (const isOneWay of [false, true]) {
       const reigns = reignsWith([{ offset: 1, fromMs: 2_000, toMs: 10_000, isOneWay, isRefused: !isOneWay }], {
         nodes,
@@ -65,9 +66,10 @@ test("one link that stays broken deposes no leader", (t) => {
 
 const shortBreak = (offset: number, fromMs: number): Break => ({ offset, fromMs, toMs: fromMs + 300 });
 
-test("short breaks of different links at different times do not add up", (t) => {
-  t.is(reignsWith([shortBreak(1, 2_000), shortBreak(2, 2_000), shortBreak(3, 30_000)], { nodes: 4 }).length, 1);
-});
+if (isLongForm)
+  test("short breaks of different links at different times do not add up", (t) => {
+    t.is(reignsWith([shortBreak(1, 2_000), shortBreak(2, 2_000), shortBreak(3, 30_000)], { nodes: 4 }).length, 1);
+  });
 
 test("a leader whose links all close is replaced before an election timeout, also after an earlier break", (t) => {
   const options = { nodes: 4, electionTicksMin: 30, electionTicksMax: 31 };

@@ -8,25 +8,26 @@ const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
 /** A busy cluster then hands over every few seconds, instead of once a minute. */
 const impatient = { fairnessTimeoutMs: 250 };
 
-test("slow commands at the leader, and one more at the followers, cause hand-overs and no failure", (t) => {
-  const cluster = createClosedLoopCluster(1, applyMs, impatient);
-  const [leader, startMs] = [cluster.leader(), cluster.now()];
-  const indices: number[] = [];
-  cluster.send(0, leader, Array(700).fill(heavyCall), true, (position, index) => {
-    indices[position] = index;
+if (isLongForm)
+  test("slow commands at the leader, and one more at the followers, cause hand-overs and no failure", (t) => {
+    const cluster = createClosedLoopCluster(1, applyMs, impatient);
+    const [leader, startMs] = [cluster.leader(), cluster.now()];
+    const indices: number[] = [];
+    cluster.send(0, leader, Array(700).fill(heavyCall), true, (position, index) => {
+      indices[position] = index;
+    });
+    cluster.after(100, () => {
+      for (const node of [0, 1, 2, 3]) if (node !== leader) cluster.send(0, node, [transfer], false);
+    });
+    cluster.until(() => cluster.open(0) === 0, 60_000);
+    t.true(cluster.ended().planned > 0);
+    t.is(cluster.ended().failed, 0);
+    t.true(cluster.now() - startMs < 1.05 * 700 * applyMs(heavyCall), `${cluster.now() - startMs} ms`);
+    t.deepEqual(
+      indices,
+      indices.toSorted((a, b) => a - b),
+    );
   });
-  cluster.after(100, () => {
-    for (const node of [0, 1, 2, 3]) if (node !== leader) cluster.send(0, node, [transfer], false);
-  });
-  cluster.until(() => cluster.open(0) === 0, 60_000);
-  t.true(cluster.ended().planned > 0);
-  t.is(cluster.ended().failed, 0);
-  t.true(cluster.now() - startMs < 1.05 * 700 * applyMs(heavyCall), `${cluster.now() - startMs} ms`);
-  t.deepEqual(
-    indices,
-    indices.toSorted((a, b) => a - b),
-  );
-});
 
 test("the commands of a flood that is longer than the client's window keep their order", (t) => {
   const cluster = createClosedLoopCluster(1, () => 1, impatient);
@@ -67,7 +68,7 @@ const floods: readonly (readonly [string, number[], Uint8Array, ClosedLoopCluste
 ];
 
 for (const [name, sizes, payload, options, handOversMin] of floods) {
-  if (!isLongForm && options.nodes === 16) continue;
+  if (!isLongForm && options !== impatient) continue;
   test(`hand-overs cost a flood at most 5 % of its rate ${name}`, (t) => {
     let [withHandOvers, without] = [0, 0];
     for (const clients of sizes) {
@@ -81,14 +82,15 @@ for (const [name, sizes, payload, options, handOversMin] of floods) {
   });
 }
 
-test("with round trips of 160 ms, the leader keeps changing unless timeoutScale is 5", (t) => {
-  const [usual, scaled] = [1, 5].map((timeoutScale) => {
-    const cluster = createClosedLoopCluster(1, applyMs, { roundTripMs: 160, timeoutScale });
-    const waits = sendSteadily(cluster, 0, 50);
-    cluster.until(() => cluster.now() >= 60_000, 60_000);
-    return { ...cluster.ended(), medianMs: waits().sort((a, b) => a - b)[600] ?? Number.NaN };
+if (isLongForm)
+  test("with round trips of 160 ms, the leader keeps changing unless timeoutScale is 5", (t) => {
+    const [usual, scaled] = [1, 5].map((timeoutScale) => {
+      const cluster = createClosedLoopCluster(1, applyMs, { roundTripMs: 160, timeoutScale });
+      const waits = sendSteadily(cluster, 0, 50);
+      cluster.until(() => cluster.now() >= 60_000, 60_000);
+      return { ...cluster.ended(), medianMs: waits().sort((a, b) => a - b)[600] ?? Number.NaN };
+    });
+    t.true((usual?.planned ?? 0) >= 3 && usual?.failed === 0, JSON.stringify(usual));
+    t.like(scaled, { planned: 0, failed: 0 });
+    t.true(scaled !== undefined && scaled.medianMs < 500, JSON.stringify(scaled));
   });
-  t.true((usual?.planned ?? 0) >= 3 && usual?.failed === 0, JSON.stringify(usual));
-  t.like(scaled, { planned: 0, failed: 0 });
-  t.true(scaled !== undefined && scaled.medianMs < 500, JSON.stringify(scaled));
-});

@@ -1,6 +1,6 @@
 /** docs/internals/elections.md: with default timers, an honest hub leads in its turn at the latest, whatever f liars do. */
 import test, { type ExecutionContext } from "ava";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import {
   besiege,
   drawShutdown,
@@ -38,7 +38,7 @@ const places = idsOf(4 ** 4)
 for (const votes of [false, true]) {
   test(`a liar gives its TOs${votes ? " and votes" : ""} only to a node that is no hub, and four nodes still answer`, (t) => {
     t.is(places.length, 18);
-    for (const { liar, near, far } of places.filter((_, at) => at % 2 === Number(votes))) {
+    for (const { liar, near, far } of places.filter((_, at) => at % (isLongForm ? 2 : 6) === Number(votes))) {
       const faceOf = (_: number, peer: number): Face => {
         const isFavoured = peer === near;
         return { ...silentFace, claimsLink: true, givesTimeouts: isFavoured, votes: votes && isFavoured };
@@ -51,25 +51,27 @@ for (const votes of [false, true]) {
 
 const onlyAnswers: Face = { ...silentFace, claimsLink: true, givesTimeouts: true };
 
-for (const nodes of [4, 7, 10]) {
+for (const nodes of isLongForm ? [4, 7, 10] : [4, 7]) {
   test(`${nodes} nodes answer although liars make every node before the hub believe that it can win`, (t) => {
     t.true(assertAnswers(t, hubComesLast(nodes, onlyAnswers), searchSeed) > 1);
   });
 }
 
-test("seven nodes answer although liars also elect nodes that cannot commit, and lead without ordering anything", (t) => {
-  t.true(assertAnswers(t, hubComesLast(7, luringFace), searchSeed) > 4);
-});
+if (isLongForm)
+  test("seven nodes answer although liars also elect nodes that cannot commit, and lead without ordering anything", (t) => {
+    t.true(assertAnswers(t, hubComesLast(7, luringFace), searchSeed) > 4);
+  });
 
-test("seven nodes answer next to two broken links while two disks hang", (t) => {
-  const { links, liars } = hubComesLast(7, silentFace);
-  const outage = startOutage(7, searchSeed);
-  outage.setLinks(links);
-  for (const node of liars) stallDisk(outage.cluster.nodes[node] as SimNode);
-  pass(outage, 41_000);
-  const longestMs = Math.max(...waitsMs(outage, 0));
-  t.true(longestMs <= 40_000, `${longestMs} ms`);
-});
+if (isLongForm)
+  test("seven nodes answer next to two broken links while two disks hang", (t) => {
+    const { links, liars } = hubComesLast(7, silentFace);
+    const outage = startOutage(7, searchSeed);
+    outage.setLinks(links);
+    for (const node of liars) stallDisk(outage.cluster.nodes[node] as SimNode);
+    pass(outage, 41_000);
+    const longestMs = Math.max(...waitsMs(outage, 0));
+    t.true(longestMs <= 40_000, `${longestMs} ms`);
+  });
 
 for (const [what, abuse] of [
   ["forge pings", { forges: true }],
@@ -78,15 +80,15 @@ for (const [what, abuse] of [
   ["replay the pings that deny a link", { replays: "denials" }],
 ] as const) {
   test(`the hub leads in its turn although liars ${what}`, (t) => {
-    for (const nodes of [4, 7])
+    for (const nodes of isLongForm ? [4, 7] : [4])
       assertAnswers(t, hubComesLast(nodes, onlyAnswers, { ...noAbuse, ...abuse }), searchSeed);
   });
 }
 
 test("clusters answer next to random two-faced liars and broken links", (t) => {
   for (const [nodes, count] of [
-    [4, 6],
-    [7, 2],
+    [4, isLongForm ? 6 : 2],
+    [7, isLongForm ? 2 : 0],
   ] as const)
     for (const seed of idsOf(cases(count)).map((at) => searchSeed + at)) assertAnswers(t, drawSiege(nodes, seed), seed);
 });
@@ -106,7 +108,7 @@ test("three of four nodes return from a shutdown next to a broken link, and brin
 });
 
 test("any three of four nodes return from a shutdown in any order, next to a broken link", (t) => {
-  for (const seed of idsOf(cases(8)).map((at) => searchSeed + at)) {
+  for (const seed of idsOf(cases(isLongForm ? 8 : 3)).map((at) => searchSeed + at)) {
     const { ms, about } = drawShutdown(seed);
     t.true(ms <= 10_000, `${about}: ${ms} ms`);
   }
@@ -136,7 +138,7 @@ test("distant nodes send no TOs and no pings once their leader has restarted and
 });
 
 test("links that deliver only every six seconds get a leader", (t) => {
-  for (const seed of idsOf(cases(5)).map((at) => searchSeed + at)) {
+  for (const seed of idsOf(cases(isLongForm ? 5 : 1)).map((at) => searchSeed + at)) {
     const ms = deliverInBursts(4, seed, 6000);
     t.true(ms <= 300_000, `seed ${seed}: ${ms} ms`);
   }

@@ -1,7 +1,7 @@
 /** Honest leaders are not replaced because of a burst of commands, slow disks or distances. */
 import test from "ava";
 import { createStory } from "../liars/story.ts";
-import { cases } from "../search-size.ts";
+import { cases, isLongForm } from "../search-size.ts";
 import { calm, type Options, realTimers } from "./options.ts";
 import { simulate } from "./simulation.ts";
 
@@ -24,7 +24,10 @@ const places: Readonly<Record<string, Partial<Options>>> = {
   "between continents, under overload": { ...distant, burst: 150 },
 };
 
+const inShortForm = ["on disks that are slow at times", "between continents, under overload"];
+
 for (const [place, options] of Object.entries(places)) {
+  if (!isLongForm && !inShortForm.includes(place)) continue;
   test(`honest leaders keep their office ${place}`, (t) => {
     for (let seed = 2; seed <= 2 * cases(1); seed += 2) {
       const story = createStory();

@@ -4,7 +4,7 @@ import { idleTicks } from "../../consensus/idle.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { config, following, messages, ticks } from "../consensus/bench.ts";
-import { cases } from "../search-size.ts";
+import { cases, isLongForm } from "../search-size.ts";
 import { simulate } from "./simulation.ts";
 
 /** Copies what a tick of an idle core changes. */
@@ -22,7 +22,7 @@ test("ticks that count as idle have no effect, and both leaders and followers ha
     const copy = copyOf(core);
     for (let left = idleTicks(core); left > 0; left--) effects.push(...step(copy, { kind: "tick" }));
   };
-  for (let seed = 1; seed <= cases(12); seed++) {
+  for (let seed = 1; seed <= cases(isLongForm ? 12 : 2); seed++) {
     const { failure } = simulate({
       seed,
       options: { nodes: 4, commands: 5, burst: 0 },

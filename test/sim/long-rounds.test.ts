@@ -1,5 +1,6 @@
 /** A leader counts on the work that gets done during a round (consensus/pacing/round-work.ts), and only where that helps. */
 import test from "ava";
+import { isLongForm } from "../search-size.ts";
 import type { ClosedLoopClusterOptions } from "./closed-loop-cluster.ts";
 import { type ExpensiveFlood, measureFor, prepareFlood, startFlood } from "./expensive-flood.ts";
 
@@ -33,6 +34,7 @@ for (const [name, options] of Object.entries({
   "with one thread for each node": { processors: { count: 4, slowness: 1 } },
   "whose rounds are long because the processors are full": { processors: { count: 1, slowness: 3 }, timeoutScale: 8 },
 })) {
+  if (!isLongForm && "processors" in options) continue;
   test(`a quiet client waits no longer on one site ${name}`, (t) => {
     const { plain, ruled, text } = compare({ ...options, windowBatches: 16 });
     t.true(ruled.meanWaitMs < 1.1 * plain.meanWaitMs && ruled.busy > 0.9 * plain.busy, text);

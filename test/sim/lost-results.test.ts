@@ -3,7 +3,7 @@ import test from "ava";
 import { repeatedBytesPerMs } from "../../actors/applier/large-repeats.ts";
 import { limitsDefault } from "../../client/client.ts";
 import fc from "../properties.ts";
-import { cases } from "../search-size.ts";
+import { cases, isLongForm } from "../search-size.ts";
 import { connect, disconnect, sendWishes } from "./client.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 
@@ -65,11 +65,15 @@ test("lost results of any size return after one silence, and the time that their
     const silenceMs = loss.isClosed ? 0 : 2 * limitsDefault.minMs;
     return ms <= silenceMs + 1000 + (2 * bytes) / repeatedBytesPerMs;
   });
-  const examples = [
+  const large = [
     [{ clients: 16, accounts: 256, megabytes: 8, lossMs: 1000, isClosed: true, seed: 1 }],
     [{ clients: 1, accounts: 150, megabytes: 8, lossMs: 1000, isClosed: true, seed: 1 }],
+  ];
+  const examples = [
+    ...(isLongForm ? large : []),
     [{ clients: 1, accounts: 20, megabytes: 1, lossMs: 1000, isClosed: true, downMs: 300, seed: 1 }],
     [{ clients: 4, accounts: 256, megabytes: 3, lossMs: 3000, isClosed: false, seed: 1 }],
   ];
-  await t.notThrowsAsync(fc.assert(isQuick, { numRuns: examples.length + cases(3), examples, endOnFailure: true }));
+  const numRuns = examples.length + (isLongForm ? cases(3) : 0);
+  await t.notThrowsAsync(fc.assert(isQuick, { numRuns, examples, endOnFailure: true }));
 });

@@ -83,23 +83,23 @@ const lockCarriedOver = "a lock is carried over an election and committed";
  * one, `onlyRemovedKnow`, which about one seed in 50 reaches.
  */
 const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<Options> })[] = [
-  { name: "drawn", options: {}, saved: [57, 163, 176], seedMax: 100 },
+  { name: "drawn", options: {}, saved: [1, 57, 163, 176], seedMax: 100 },
   { name: "withoutReports", options: { checkpointEvery: 0 }, saved: [253, 682, 857], seedMax: 0 },
-  { name: "changing", options: changing, saved: [3, 6, 8, 12, 36, 52], seedMax: 150 },
-  { name: "pruning", options: pruning, saved: [1, 1143], seedMax: 50 },
+  { name: "changing", options: changing, saved: [3, 4, 6, 8, 12, 36, 52], seedMax: 150 },
+  { name: "pruning", options: pruning, saved: [1, 5, 1143], seedMax: 50 },
   { name: "formerOnly", options: formerOnly, saved: [18, 141], seedMax: 150, searchedFor: [onlyRemovedKnow] },
   { name: "formerLossy", options: formerLossy, saved: [], seedMax: 500, searchedFor: [onlyRemovedKnow] },
   {
     name: "manyElections",
     options: manyElections,
-    saved: [9],
+    saved: [5, 9],
     seedMax: 200,
     searchedFor: [lockCarriedOver, twoLeaders, "a locked suffix is displaced and kept aside", "a leader hands over"],
   },
   {
     name: "displacing",
     options: displacing,
-    saved: [12],
+    saved: [1, 9, 12],
     seedMax: 300,
     searchedFor: ["a displaced change is proposed again"],
   },
@@ -122,7 +122,7 @@ const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<O
   {
     name: "leftBehind",
     options: leftBehind,
-    saved: [],
+    saved: [1, 3],
     seedMax: 100,
     searchedFor: [
       "a node installs a snapshot",

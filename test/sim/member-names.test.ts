@@ -1,5 +1,6 @@
 /** Clients look up names while the members change, and while their links hold frames back or lose them. */
 import test from "ava";
+import { isLongForm } from "../search-size.ts";
 import { askForMembers } from "./client.ts";
 import { simulate } from "./simulation.ts";
 import type { Stage } from "./stage.ts";
@@ -20,7 +21,8 @@ const options = {
 test("a name never stands for a configuration that was replaced a second before its call", (t) => {
   const outdated: string[] = [];
   let afterChanges = 0;
-  for (const seed of [1, 2, 3]) {
+  const seeds = isLongForm ? [1, 2, 3] : [1];
+  for (const seed of seeds) {
     const prepare = ({ schedule, world, clients }: Stage): void => {
       schedule.after(silence.fromMs, () => {
         const [first] = clients.processes();
@@ -41,5 +43,5 @@ test("a name never stands for a configuration that was replaced a second before 
     t.is(simulate({ seed, options, prepare }).failure, undefined);
   }
   t.deepEqual(outdated, []);
-  t.true(afterChanges > 50, `only ${afterChanges} calls followed a change`);
+  t.true(afterChanges > (50 / 3) * seeds.length, `only ${afterChanges} calls followed a change`);
 });

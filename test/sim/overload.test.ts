@@ -1,11 +1,10 @@
 /** Nodes that share two processors keep their rate in overload, and recover from it. Timeouts are the defaults at every size. */
 import test from "ava";
-import { isLongForm } from "../search-size.ts";
 import { createTraffic, offer } from "./overload.ts";
 
 const clusters = [
   { nodes: 4, keys: 1000, slowness: 12 },
-  ...(isLongForm ? [{ nodes: 10, keys: 500, slowness: 8 }] : []),
+  { nodes: 10, keys: 500, slowness: 8 },
   { nodes: 16, keys: 400, slowness: 6 },
 ];
 /** Commands a second: about a tenth of what these clusters can do. */

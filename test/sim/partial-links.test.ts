@@ -5,20 +5,20 @@ import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { breakLinks, drawStop, flawOf, type Liar, pass, repairLinks, startOutage, stopLeader } from "./link-outage.ts";
 import { allLinkSets, describeLinks, drawLinkSet, hubsOf, idsOf, starAround } from "./link-sets.ts";
 
-const whichSets = isLongForm ? "every set" : "every third set";
+const whichSets = isLongForm ? "every set" : "every ninth set";
 
 test(`four nodes answer and keep up with ${whichSets} of broken links that leaves a hub`, (t) => {
   const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0);
   t.is(sets.length, 53);
-  const chosen = sets.filter((_, at) => isLongForm || at % 3 === 0);
+  const chosen = sets.filter((_, at) => isLongForm || at % 9 === 0);
   for (const links of chosen) t.is(flawOf(breakLinks(links, searchSeed), 2), undefined, describeLinks(links));
 });
 
 test("four nodes replace a leader that is shut down next to broken links", (t) => {
   const sets = allLinkSets(4, false).filter((links) => hubsOf(links).length > 0 && links.broken.length <= 4);
-  const runs = sets.map((links) => ({ links, pause: stopLeader(links, searchSeed) }));
+  const runs = (isLongForm ? sets : sets.slice(0, 6)).map((links) => ({ links, pause: stopLeader(links, searchSeed) }));
   const withHub = runs.filter(({ pause }) => !Number.isNaN(pause));
-  t.true(withHub.length >= 10);
+  t.true(withHub.length >= (isLongForm ? 10 : 2));
   for (const { links, pause } of withHub) t.true(pause <= 2, `a pause of ${pause} with ${describeLinks(links)}`);
 });
 
@@ -29,8 +29,9 @@ for (const [nodes, isOneWay, longCount, pauseMax] of [
   [10, false, 2, 3],
   [10, true, 2, 3],
 ] as const) {
+  if (!isLongForm && nodes > 7) continue;
   test(`${nodes} nodes answer and keep up with links broken ${isOneWay ? "one way" : "both ways"}`, (t) => {
-    const count = isLongForm ? cases(longCount) : Math.ceil(longCount / 4);
+    const count = isLongForm ? cases(longCount) : 1;
     for (const seed of idsOf(count).map((at) => searchSeed + at)) {
       const links = drawLinkSet(seeded(seed, "links"), nodes, isOneWay);
       t.is(flawOf(breakLinks(links, seed), pauseMax), undefined, `seed ${seed}: ${describeLinks(links)}`);
@@ -38,10 +39,11 @@ for (const [nodes, isOneWay, longCount, pauseMax] of [
   });
 }
 
-test("a hub wins in a large cluster although it has a late rank", (t) => {
-  // Node 1 has the last rank but one in term 3.
-  t.is(flawOf(breakLinks(starAround(1, 22), searchSeed), 3), undefined);
-});
+if (isLongForm)
+  test("a hub wins in a large cluster although it has a late rank", (t) => {
+    // Node 1 has the last rank but one in term 3.
+    t.is(flawOf(breakLinks(starAround(1, 22), searchSeed), 3), undefined);
+  });
 
 const lies: Readonly<Record<string, Liar["withholds"]>> = {
   "its TOs": ({ $case }) => $case === "timeout",
@@ -51,7 +53,7 @@ const lies: Readonly<Record<string, Liar["withholds"]>> = {
 
 for (const [what, withholds] of Object.entries(lies)) {
   test(`a cluster with an honest hub answers although a liar withholds ${what}`, (t) => {
-    const sizes = isLongForm ? [4, 4, 4, 4, 7, 10] : [4, 4, 7];
+    const sizes = isLongForm ? [4, 4, 4, 4, 7, 10] : [4, 4];
     for (const [at, nodes] of sizes.entries()) {
       const seed = searchSeed + at;
       const liar = { node: seed % nodes, withholds };
@@ -84,15 +86,15 @@ test("a liar that withholds its TO does not lead before the first rank, also bet
   }
 });
 
-test("a cluster that had no hub for five minutes answers soon after the repair", (t) => {
-  for (const [nodes, isOneWay] of [
-    [4, false],
-    [4, true],
-    [7, true],
-  ] as const) {
-    if (!isLongForm && nodes > 4) continue;
-    const links = drawStop(nodes, searchSeed, isOneWay);
-    const timeouts = repairLinks(links, searchSeed);
-    t.true(timeouts <= 3, `${timeouts} timeouts after ${describeLinks(links)}`);
-  }
-});
+if (isLongForm)
+  test("a cluster that had no hub for five minutes answers soon after the repair", (t) => {
+    for (const [nodes, isOneWay] of [
+      [4, false],
+      [4, true],
+      [7, true],
+    ] as const) {
+      const links = drawStop(nodes, searchSeed, isOneWay);
+      const timeouts = repairLinks(links, searchSeed);
+      t.true(timeouts <= 3, `${timeouts} timeouts after ${describeLinks(links)}`);
+    }
+  });

@@ -1,6 +1,7 @@
 /** docs/internals/consensus.md, Large batches in parts: seven nodes with links of 10 Mbit/s, flooded by one client. */
 import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
+import { isLongForm } from "../search-size.ts";
 import type { PeerLair } from "./adversary.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { type Flood, measureLinkFlood, rateFor, startLinkFlood, whole } from "./link-floods.ts";
@@ -25,6 +26,7 @@ for (const [title, flood, timesMin] of [
   ["a needed follower without links to the others gets whole AEs", { ...narrow, down: 2, broken: "one follower" }, 0.8],
   ["a star keeps its rate", { ...narrow, broken: "star" }, 0.8],
 ] as const) {
+  if (!isLongForm && flood !== narrow) continue;
   test(`${title}, and no term fails`, (t) => {
     const { rate, failedTerms } = measureLinkFlood(flood, flood.broken ? 3000 : 1500, flood.broken ? 9000 : 1000);
     t.true(rate > timesMin * wholeRate, `${rate} and ${wholeRate}`);
@@ -32,25 +34,26 @@ for (const [title, flood, timesMin] of [
   });
 }
 
-test("nodes that pause now and then do not make the leader fill its link with whole copies", (t) => {
-  const flooded = startLinkFlood({ ...narrow, open: 4096 });
-  const { cluster } = flooded;
-  const random = seeded(2, "pauses");
-  for (const { id } of cluster.nodes) {
-    let untilMs = 0;
-    const pause = (): void => {
-      const pauseMs = random.between(0, 400);
-      untilMs = cluster.now() + pauseMs;
-      cluster.after(pauseMs + random.between(0, 1800), pause);
-    };
-    cluster.after(random.between(0, 900), pause);
-    cluster.corrupt(id, ({ direction }) => (direction === "in" ? Math.max(0, untilMs - cluster.now()) : 0));
-  }
-  const term = cluster.term();
-  const rate = rateFor(flooded, 15_000);
-  t.true(rate > 1.1 * wholeRate, `${rate} and ${wholeRate}`);
-  t.is(cluster.term(), term);
-});
+if (isLongForm)
+  test("nodes that pause now and then do not make the leader fill its link with whole copies", (t) => {
+    const flooded = startLinkFlood({ ...narrow, open: 4096 });
+    const { cluster } = flooded;
+    const random = seeded(2, "pauses");
+    for (const { id } of cluster.nodes) {
+      let untilMs = 0;
+      const pause = (): void => {
+        const pauseMs = random.between(0, 400);
+        untilMs = cluster.now() + pauseMs;
+        cluster.after(pauseMs + random.between(0, 1800), pause);
+      };
+      cluster.after(random.between(0, 900), pause);
+      cluster.corrupt(id, ({ direction }) => (direction === "in" ? Math.max(0, untilMs - cluster.now()) : 0));
+    }
+    const term = cluster.term();
+    const rate = rateFor(flooded, 15_000);
+    t.true(rate > 1.1 * wholeRate, `${rate} and ${wholeRate}`);
+    t.is(cluster.term(), term);
+  });
 
 test("liars that time their parts for a needed follower with broken links make no term fail", (t) => {
   let isBroken = (_from: number, _to: number): boolean => false;
@@ -74,6 +77,7 @@ test("liars that time their parts for a needed follower with broken links make n
 });
 
 for (const asFollower of followerLies.filter((lie) => lie !== "none")) {
+  if (!isLongForm && asFollower !== "corrupts") continue;
   test(`f followers of which each ${asFollower} parts cost less than whole copies would`, (t) => {
     const flooded = startLinkFlood(narrow);
     const { cluster } = flooded;
@@ -88,6 +92,7 @@ for (const asFollower of followerLies.filter((lie) => lie !== "none")) {
 }
 
 for (const asLeader of ["misfits", "one victim"] as const) {
+  if (!isLongForm && asLeader !== "misfits") continue;
   test(`a leader that lies with its parts (${asLeader}) convicts nobody else, and does not stop the cluster`, (t) => {
     const flooded = startLinkFlood(narrow);
     const { cluster } = flooded;

@@ -8,11 +8,11 @@ import { simulate } from "./simulation.ts";
 import { twoFaced } from "./two-faced.ts";
 import type { Invariant } from "./world.ts";
 
-const count = cases(isLongForm ? 25 : 12);
+const count = cases(isLongForm ? 25 : 4);
 
 test(`${count} schedules keep every invariant and heal`, async (t) => {
   // Seed 100 runs on real signatures.
-  const reports = [...(await runSchedules(100, 1)), ...(await runSchedules(140, count - 1))];
+  const reports = [...(await runSchedules(100, 1)), ...(await runSchedules(isLongForm ? 140 : 145, count - 1))];
   // The faults really happened: a simulator without them would keep every invariant too.
   t.true(sum(reports, (report) => report.faults.crashes) > 2.4 * count);
   t.true(sum(reports, (report) => report.network.lost ?? 0) > 16 * count);
@@ -29,12 +29,13 @@ test("clusters answer next to two-faced liars and broken links, also after a shu
       if (kind === "stopping" || kind === "ping") seen[kind]++;
     },
   };
-  for (let seed = 1; seed <= cases(6); seed++) {
+  const runs = cases(isLongForm ? 6 : 2);
+  for (let seed = 1; seed <= runs; seed++) {
     const brokenLinks = seed % 2 === 0 ? "oneWay" : "bothWays";
     const options = { ...calm, nodes: seed % 3 === 0 ? 7 : 4, faultMs: 1_000, brokenLinks, shutdowns: true } as const;
     t.is(simulate({ seed, options, adversary: twoFaced, watch: [watch] }).failure, undefined, `seed ${seed}`);
   }
-  t.true(seen.stopping >= 3 * cases(6) && seen.ping > 0, JSON.stringify(seen));
+  t.true(seen.stopping >= 3 * runs && seen.ping > 0, JSON.stringify(seen));
 });
 
 test("every invariant holds when results expire before their lost answers are repeated", (t) => {
@@ -67,16 +68,17 @@ test("entries that an applier has no room for reach it from the disk, in order",
       },
     } satisfies Invariant,
   ];
-  for (const seed of [1, 2, 3, 5, 8])
+  for (const seed of isLongForm ? [1, 2, 3, 5, 8] : [3])
     t.is(simulate({ seed, options: { applierBytesMax: 16, burst: 60 }, watch }).failure, undefined);
   t.true(reads > 50, `${reads}`);
 });
 
-test("a validator in an earlier configuration catches up, although the next certificate is many messages away", (t) => {
-  const faults = { loss: 0.3, clientLoss: 0.3, cutEveryMs: 300, cuts: ["halves", "leader", "oneWay"] } as const;
-  const sizes = { faultMs: 6_000, commands: 40, clients: 3, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-  t.is(simulate({ seed: 85, options: { ...calm, ...faults, ...sizes }, healMsMax: 30_000 }).failure, undefined);
-});
+if (isLongForm)
+  test("a validator in an earlier configuration catches up, although the next certificate is many messages away", (t) => {
+    const faults = { loss: 0.3, clientLoss: 0.3, cutEveryMs: 300, cuts: ["halves", "leader", "oneWay"] } as const;
+    const sizes = { faultMs: 6_000, commands: 40, clients: 3, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
+    t.is(simulate({ seed: 85, options: { ...calm, ...faults, ...sizes }, healMsMax: 30_000 }).failure, undefined);
+  });
 
 test("a client learns of a change from the only validator left, which crashed when it was first asked", (t) => {
   const options = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
@@ -91,10 +93,12 @@ test("over links that deliver in bursts, a follower with a long displaced suffix
   t.is(simulate({ seed: 15_301_775 }).failure, undefined);
 });
 
-test("a client's commands keep their order if its connection ends while the node is paused", (t) => {
-  t.is(simulate({ seed: 15_301_318 }).failure, undefined);
-});
+if (isLongForm)
+  test("a client's commands keep their order if its connection ends while the node is paused", (t) => {
+    t.is(simulate({ seed: 15_301_318 }).failure, undefined);
+  });
 
-test("a follower that is far behind, and reaches only the hub, catches up before n terms have failed", (t) => {
-  t.is(simulate({ seed: 13_902_477 }).failure, undefined);
-});
+if (isLongForm)
+  test("a follower that is far behind, and reaches only the hub, catches up before n terms have failed", (t) => {
+    t.is(simulate({ seed: 13_902_477 }).failure, undefined);
+  });

@@ -3,7 +3,7 @@ import test from "ava";
 import { timeoutScaleFor } from "../../config/shared-processors.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 
 const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
@@ -34,6 +34,7 @@ for (const [nodes, count] of [
   [16, 3],
   [31, 1],
 ]) {
+  if (!isLongForm && nodes > 10) continue;
   test(`${nodes} nodes answer again after one election when f of them fall silent`, (t) => {
     for (let run = 0; run < cases(count); run++) {
       const seed = searchSeed + run;

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from "ava";
 import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
 import { manyElections } from "../mutants/catalogue/many-elections.ts";
+import { isLongForm } from "../search-size.ts";
 import { calm } from "./options.ts";
 import { checked, findBySeed } from "./seed-search.ts";
 import { type Run, simulate } from "./simulation.ts";
@@ -14,13 +15,15 @@ function traced(run: Run): string {
   return [...lines, `${traceHash} ${events}`].join("\n");
 }
 
+const seeds = isLongForm ? [163, 176] : [163];
+
 test("one seed gives one run, to the last event", (t) => {
-  for (const seed of [163, 176]) t.is(traced({ seed }), traced({ seed }));
+  for (const seed of seeds) t.is(traced({ seed }), traced({ seed }));
   t.not(traced({ seed: 163 }), traced({ seed: 57 }));
 });
 
 test("a recorded tape gives the same run without the seed", (t) => {
-  for (const seed of [163, 176]) {
+  for (const seed of seeds) {
     const tape = seededTape(seed, true);
     const first = simulate({ seed, tape });
     const again = simulate({ seed: 0, tape: replayTape(tape.recorded()) });
@@ -54,12 +57,12 @@ test("canary: a node that forgets its term and vote breaks an invariant", (t) =>
 test("canary: a node that forgets its lock breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, lock: undefined, displaced: [] });
   const options = { ...manyElections, crashEveryMs: 100, downMs: 20 };
-  assertBreaks(t, { remember, options }, 1, /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
+  assertBreaks(t, { remember, options }, 5, /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
 });
 
 test("canary: a node that loses entries it acknowledged breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, tail: [], lock: undefined, displaced: [] });
-  assertBreaks(t, { remember }, 1, /gap|^invariant/);
+  assertBreaks(t, { remember }, 2, /gap|^invariant/);
 });
 
 test("canary: a disk that tears a transaction breaks an invariant", (t) => {

@@ -1,7 +1,7 @@
 /** docs/internals/elections.md, Timers: time in which nodes wait for their disks does not lengthen the outage after it. */
 import test from "ava";
 import { seeded } from "../chaos/seeded.ts";
-import { cases, searchSeed } from "../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { stallDisk } from "./sim-node.ts";
 
@@ -42,7 +42,8 @@ for (const count of [1, 2, 3, 4]) {
       [30_000, 4, 2000],
       [120_000, 1, 2000],
     ]) {
-      for (let seed = searchSeed; seed < searchSeed + cases(runs); seed++) {
+      if (!isLongForm && stallMs > 30_000) continue;
+      for (let seed = searchSeed; seed < searchSeed + cases(isLongForm ? runs : 1); seed++) {
         const { terms, isAnswered, waitMs } = stall(count, stallMs, seed);
         const what = `${stallMs} ms, seed ${seed}: ${terms} terms, and a wait of ${waitMs} ms`;
         t.true(terms <= 1 && waitMs < waitMsMax, what);

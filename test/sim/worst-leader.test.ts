@@ -33,12 +33,13 @@ const replaced: Readonly<Record<string, Strategy>> = {
   },
 };
 
-test("behind its own filler commands, a leader that censors stays for under 8 s, and one that delays for under 40 s", (t) => {
-  const censoring = play({ fillers: 400, ...replaced["leaves out one client"] }, 10_000);
-  t.true((censoring.goneMs ?? never) < 8000 && censoring.longestMs < 8000, JSON.stringify(censoring));
-  const delaying = play({ fillers: 400, ...forAll("entries to", 900), ...forAll("heartbeat to", 900) }, 40_000);
-  t.true(delaying.goneMs !== undefined && delaying.longestMs < 8000, JSON.stringify(delaying));
-});
+if (isLongForm)
+  test("behind its own filler commands, a leader that censors stays for under 8 s, and one that delays for under 40 s", (t) => {
+    const censoring = play({ fillers: 400, ...replaced["leaves out one client"] }, 10_000);
+    t.true((censoring.goneMs ?? never) < 8000 && censoring.longestMs < 8000, JSON.stringify(censoring));
+    const delaying = play({ fillers: 400, ...forAll("entries to", 900), ...forAll("heartbeat to", 900) }, 40_000);
+    t.true(delaying.goneMs !== undefined && delaying.longestMs < 8000, JSON.stringify(delaying));
+  });
 
 test("followers that miss 70 % of their ticks replace a busy leader that censors within 8 s", (t) => {
   const verdict = play({ fillers: 400, tickDelayMs: 23, ...replaced["leaves out one client"] }, 10_000);
@@ -51,6 +52,7 @@ for (const [name, strategy] of Object.entries(replaced)) {
     t.true(goneMs < 8000 && longestMs < 4000, `gone after ${goneMs} ms, longest wait ${longestMs} ms`);
   });
 
+  if (!isLongForm) continue;
   test(`a leader that ${name} is replaced by followers that miss 70 % of their ticks`, (t) => {
     const { goneMs = never, longestMs } = play({ ...strategy, tickDelayMs: 23 }, 12_000);
     t.true(goneMs < 10_000 && longestMs < 10_000, `gone after ${goneMs} ms, longest wait ${longestMs} ms`);
@@ -62,6 +64,7 @@ for (const [count, bytes] of [
   [400, 8000],
   [100, 60_000],
 ] as const) {
+  if (!isLongForm && count !== 400) continue;
   test(`${count} commands of ${bytes} bytes that a frozen leader has swallowed are answered within 5 s`, (t) => {
     const cluster = createClosedLoopCluster(1, () => 0.012);
     const [leader, startMs] = [cluster.leader(), cluster.now()];
@@ -87,7 +90,8 @@ const hiding: readonly Strategy[] = [0, 1, 2].flatMap((hidesFrom) => [
 ]);
 
 test("a leader that one follower never learns of keeps no command for 8 s, and does not stay while it adds half a second", (t) => {
-  for (const strategy of [...hiding, ...hiding.map((strategy) => ({ ...strategy, hidesCandidacy: 1 }))]) {
+  const strategies = [...hiding, ...hiding.map((strategy) => ({ ...strategy, hidesCandidacy: 1 }))];
+  for (const strategy of isLongForm ? strategies : strategies.slice(0, 1)) {
     const verdict = play(strategy, 20_000);
     t.true(verdict.longestMs < 8000 && verdict.meanIfKeptMs < 500, JSON.stringify({ strategy, verdict }));
   }
@@ -108,31 +112,33 @@ for (const [name, strategy] of Object.entries(starving)) {
 }
 
 // A command becomes late after ten ticks (`latePart`), and here each takes 23 ms longer.
-test("if followers miss 70 % of their ticks, a leader can stay while it adds between 500 and 730 ms on average", (t) => {
-  const strategy = { ...ignoresClients, ...forAll("relay from", 340), tickDelayMs: 23 };
-  const { meanIfKeptMs } = play(strategy, 15_000);
-  t.true(meanIfKeptMs > 500 && meanIfKeptMs < 730, `${meanIfKeptMs} ms`);
-});
+if (isLongForm)
+  test("if followers miss 70 % of their ticks, a leader can stay while it adds between 500 and 730 ms on average", (t) => {
+    const strategy = { ...ignoresClients, ...forAll("relay from", 340), tickDelayMs: 23 };
+    const { meanIfKeptMs } = play(strategy, 15_000);
+    t.true(meanIfKeptMs > 500 && meanIfKeptMs < 730, `${meanIfKeptMs} ms`);
+  });
 
-test("the search judges each strategy by the bound for its own delay of ticks", (t) => {
-  const hides = { ...ignoresClients, hidesFrom: 0, "commitVote to 0": 340 };
-  const lagsALittle = { ...hides, ...forAll("relay from", 140), tickDelayMs: 7 };
-  const lagsMuch = { ...hides, ...forAll("relay from", 240), tickDelayMs: 23 };
-  t.deepEqual([hides, lagsALittle, lagsMuch].map(meanMsMaxOf), [500, 570, 730]);
-  const { meanIfKeptMs } = play(lagsMuch, 15_000);
-  t.true(meanIfKeptMs > 500 && meanIfKeptMs < 730, `${meanIfKeptMs} ms`);
-  const { meanIfKept } = searchWorst({ runs: 2, seed: 1, forMs: 15_000 }, [lagsALittle, lagsMuch]);
-  t.is(meanIfKept.strategy, lagsALittle, "a higher mean with a wider bound hides no other");
-});
+if (isLongForm)
+  test("the search judges each strategy by the bound for its own delay of ticks", (t) => {
+    const hides = { ...ignoresClients, hidesFrom: 0, "commitVote to 0": 340 };
+    const lagsALittle = { ...hides, ...forAll("relay from", 140), tickDelayMs: 7 };
+    const lagsMuch = { ...hides, ...forAll("relay from", 240), tickDelayMs: 23 };
+    t.deepEqual([hides, lagsALittle, lagsMuch].map(meanMsMaxOf), [500, 570, 730]);
+    const { meanIfKeptMs } = play(lagsMuch, 15_000);
+    t.true(meanIfKeptMs > 500 && meanIfKeptMs < 730, `${meanIfKeptMs} ms`);
+    const { meanIfKept } = searchWorst({ runs: 2, seed: 1, forMs: 15_000 }, [lagsALittle, lagsMuch]);
+    t.is(meanIfKept.strategy, lagsALittle, "a higher mean with a wider bound hides no other");
+  });
 
-test("no faulty leader keeps a command for 10 s, or stays while it adds more on average than the manual allows", (t) => {
-  const starts = [...hidden, ...Object.values(replaced), ...hiding.slice(0, 2)];
-  // Both forms play every known strategy before they try new ones.
-  const runs = isLongForm ? cases(20) : starts.length + 2;
-  const { longest, meanIfKept } = searchWorst({ runs, seed: searchSeed, forMs: 40_000 }, starts);
-  t.true(longest.ms < 10_000, describeWorst(longest));
-  t.true(meanIfKept.ms > 50 && meanIfKept.ms < meanMsMaxOf(meanIfKept.strategy), describeWorst(meanIfKept));
-});
+if (isLongForm)
+  test("no faulty leader keeps a command for 10 s, or stays while it adds more on average than the manual allows", (t) => {
+    const starts = [...hidden, ...Object.values(replaced), ...hiding.slice(0, 2)];
+    const runs = cases(20);
+    const { longest, meanIfKept } = searchWorst({ runs, seed: searchSeed, forMs: 40_000 }, starts);
+    t.true(longest.ms < 10_000, describeWorst(longest));
+    t.true(meanIfKept.ms > 50 && meanIfKept.ms < meanMsMaxOf(meanIfKept.strategy), describeWorst(meanIfKept));
+  });
 
 /** How long the leader after a hand-over can leave a command out. It keeps the cluster busy for `busyMs` of that time. */
 function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", busyMs: number): number {
@@ -188,7 +194,7 @@ function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", bu
 for (const trick of ["hides", "distracts"] as const) {
   const verb = trick === "hides" ? "hides from a witness" : "distracts the witnesses";
   test(`after a hand-over, a busy leader that ${verb} cannot keep a command for 10 s`, (t) => {
-    const waits = [5000, never].map((busyMs) => waitAfterHandOver(t, trick, busyMs));
+    const waits = (isLongForm ? [5000, never] : [5000]).map((busyMs) => waitAfterHandOver(t, trick, busyMs));
     t.log(waits.join());
     t.true(Math.min(...waits) > 4000 && Math.max(...waits) < 10_000);
   });
@@ -200,6 +206,7 @@ for (const [nodes, meanMsMax] of [
   [7, 700],
   [16, 1000],
 ]) {
+  if (!isLongForm && nodes > 4) continue;
   test(`a leader that hides from f of ${nodes} validators adds under ${meanMsMax} ms on average while it stays`, (t) => {
     const leader = 1;
     const hides = ({ direction, other, body }: Passage): number => {

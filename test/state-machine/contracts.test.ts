@@ -20,7 +20,7 @@ import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import { createStateMachine } from "../../state-machine/state-machine.ts";
 import fc from "../properties.ts";
-import { seededRuns } from "../search-size.ts";
+import { isLongForm, seededRuns } from "../search-size.ts";
 import { demoSource } from "./demo/start-front.ts";
 import { signatures, stepBy } from "./step-contracts.ts";
 
@@ -168,7 +168,7 @@ test("a damaged state is refused", (t) => {
   step(contracts, 1, call(contracts, "issue", [usd, accountOf(2), 100]));
   const bytes = exportContracts(contracts);
   let refused = 0;
-  for (let at = 0; at < bytes.length; at += 13) {
+  for (let at = 0; at < bytes.length; at += isLongForm ? 13 : 5 * 13) {
     const damaged = Uint8Array.from(bytes);
     damaged[at] = (damaged[at] ?? 0) ^ 0x41;
     const read = importContracts(damaged, { sha256, signatures });

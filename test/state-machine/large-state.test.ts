@@ -7,6 +7,7 @@ import type { ContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { seeded } from "../chaos/seeded.ts";
+import { isLongForm } from "../search-size.ts";
 import { withValidators } from "./with-validators.ts";
 
 const source = `module rows
@@ -56,7 +57,7 @@ test("of 20,000 rows, hardly more stay objects than may", (t) => {
 });
 
 test("outcomes and states are the same whether rows are objects or bytes", (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= (isLongForm ? 3 : 1); seed++) {
     const random = seeded(seed);
     const [open, packed] = [start(Number.POSITIVE_INFINITY), start(0)];
     const account = (): string => `a${random.between(0, 40)}`;

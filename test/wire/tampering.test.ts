@@ -6,7 +6,7 @@ import { frameBytesMax } from "../../wire/limits.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import { type Body, type Checked, sameBytes } from "../../wire/types.ts";
 import fc from "../properties.ts";
-import { cases } from "../search-size.ts";
+import { cases, isLongForm } from "../search-size.ts";
 import { arbitraryBody } from "./arbitrary-body.ts";
 import { bodies, bodyOf } from "./bodies.ts";
 import { cluster, engine, frameOf, genesis, isClients } from "./cluster.ts";
@@ -31,13 +31,17 @@ function flipped(frame: Uint8Array, bit: number): Uint8Array {
   return copy;
 }
 
+/** A step of seven reaches every byte, and every place within a byte. */
+const bitStep = isLongForm ? 1 : 7;
+const whichBits = isLongForm ? "every flipped bit" : "every seventh flipped bit";
+
 for (const body of bodies) {
   const frame = frameOf(body);
 
   // By libsodium alone: the engine asks the reference besides, at a millisecond for each signature that is wrong.
-  test(`${body.$case}: every flipped bit is refused`, (t) => {
+  test(`${body.$case}: ${whichBits} is refused`, (t) => {
     t.false(isRefused(open(frame, cluster), sodiumEngine.accepts));
-    for (let bit = 0; bit < frame.length * 8; bit++) {
+    for (let bit = 0; bit < frame.length * 8; bit += bitStep) {
       if (!isRefused(open(flipped(frame, bit), cluster), sodiumEngine.accepts))
         t.fail(`bit ${bit} makes no difference`);
     }
@@ -67,9 +71,9 @@ for (const body of bodies) {
   });
 }
 
-test("every flipped bit of a vote is refused by the engine that nodes use", (t) => {
+test(`${whichBits} of a vote is refused by the engine that nodes use`, (t) => {
   const frame = frameOf(bodyOf("timeout"));
-  for (let bit = 0; bit < frame.length * 8; bit++) {
+  for (let bit = 0; bit < frame.length * 8; bit += bitStep) {
     if (!isRefused(open(flipped(frame, bit), cluster), engine.verify)) t.fail(`bit ${bit} makes no difference`);
   }
   t.pass();

@@ -9,7 +9,7 @@ import { createMachine, execute, type Machine } from "../../../hopper/run/machin
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, principal, type Value } from "../../../hopper/run/value.ts";
 import fc from "../../properties.ts";
-import { seededRuns } from "../../search-size.ts";
+import { isLongForm, seededRuns } from "../../search-size.ts";
 import { changeLines } from "./change-lines.ts";
 import { accepted, check, coinSource, imports } from "./modules.ts";
 
@@ -162,9 +162,9 @@ test("changed programs without errors keep every coin", async (t) => {
       ran++;
       did += conserves(source, plan);
     }),
-    seededRuns(500),
+    seededRuns(isLongForm ? 500 : 250),
   );
   t.log(`${ran} changed programs still check; they carried out ${did} commands`);
-  t.true(ran >= 50, `${ran} programs`);
-  t.true(did >= 200, `${did} commands`);
+  t.true(ran >= (isLongForm ? 50 : 25), `${ran} programs`);
+  t.true(did >= (isLongForm ? 200 : 100), `${did} commands`);
 });

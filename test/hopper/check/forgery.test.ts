@@ -9,7 +9,7 @@ import { createMachine, execute, type Machine } from "../../../hopper/run/machin
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, type List, principal, type Value } from "../../../hopper/run/value.ts";
 import fc from "../../properties.ts";
-import { seededRuns } from "../../search-size.ts";
+import { isLongForm, seededRuns } from "../../search-size.ts";
 import { changeLines } from "./change-lines.ts";
 import { accepted, check, coinSource, imports } from "./modules.ts";
 
@@ -193,9 +193,9 @@ test("changed programs without errors take coins of signers only", async (t) => 
       ran++;
       keepsOwners(source, plan, seen);
     }),
-    { ...seededRuns(600), includeErrorInReport: true },
+    { ...seededRuns(isLongForm ? 600 : 200), includeErrorInReport: true },
   );
   t.log(`${ran} changed programs still check: ${JSON.stringify(seen)}`);
-  t.true(ran >= 200, `${ran} programs`);
-  for (const [what, times] of Object.entries(seen)) t.true(times >= 100, `${what}: ${times}`);
+  t.true(ran >= (isLongForm ? 200 : 60), `${ran} programs`);
+  for (const [what, times] of Object.entries(seen)) t.true(times >= (isLongForm ? 100 : 30), `${what}: ${times}`);
 });

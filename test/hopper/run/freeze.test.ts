@@ -8,7 +8,7 @@ import { exportState, freezeMachine } from "../../../hopper/run/tables/state-byt
 import type { Table } from "../../../hopper/run/tables/table.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { seeded } from "../../chaos/seeded.ts";
-import { cases, searchSeed } from "../../search-size.ts";
+import { cases, isLongForm, searchSeed } from "../../search-size.ts";
 
 const source = `module a
 table t : Nat => Nat
@@ -74,7 +74,7 @@ function beforeEachPage(table: Table, meanwhile: () => void): void {
 }
 
 test("a freeze equals the state of its moment, whatever changes, inserts, removals, splits and packing follow", (t) => {
-  for (let run = 0; run < cases(600); run++) {
+  for (let run = 0; run < cases(isLongForm ? 600 : 150); run++) {
     const seed = searchSeed * 1_000_000 + run;
     const world = worldOf(seed);
     const { machine, random } = world;

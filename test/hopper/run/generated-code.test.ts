@@ -11,6 +11,7 @@ import { generate } from "../../../hopper/run/compiler/generate.ts";
 import { createMachine, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { isLongForm } from "../../search-size.ts";
 import { loadStandardModule } from "../std/module-cases.ts";
 import { generateProgram, libSource } from "./generated-programs.ts";
 import { tapeOf } from "./smallest.ts";
@@ -46,7 +47,7 @@ function machineOf(source: string, rules?: number): Machine {
 }
 
 test("of random programs, it has few words", (t) => {
-  for (let seed = 1; seed <= 100; seed++) {
+  for (let seed = 1; seed <= (isLongForm ? 100 : 30); seed++) {
     const { source } = generateProgram(new Tape(tapeOf(seed, 400)));
     for (const text of textsOf(machineOf(source))) t.deepEqual(strangeIn(text), []);
   }

@@ -25,7 +25,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
-import { cases } from "../../search-size.ts";
+import { cases, isLongForm } from "../../search-size.ts";
 import { show } from "../check/modules.ts";
 import { generateProgram, libSource } from "./generated-programs.ts";
 import { smallest, tapeOf } from "./smallest.ts";
@@ -155,7 +155,7 @@ function failureOf(numbers: readonly number[]): Error | undefined {
 }
 
 test("random programs are valid, never get stuck, and give the same in both evaluators", (t) => {
-  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(200));
+  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(isLongForm ? 200 : 100));
   const first = Number(process.env.HOPPER_SEED ?? 1);
   for (let seed = first; seed < first + programs; seed++) {
     const tape = tapeOf(seed, 40 + (seed % 12) * 60);

@@ -26,7 +26,7 @@ import type { Int, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { anyCharacter } from "../../any-character.ts";
 import fc from "../../properties.ts";
-import { seededRuns } from "../../search-size.ts";
+import { isLongForm, seededRuns } from "../../search-size.ts";
 import { reducingCommand, tooLongCommand } from "./hardest-fractions.ts";
 import { runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 import { anyInt } from "./shaped-values.ts";
@@ -505,7 +505,7 @@ const surroundings: readonly (readonly [what: string, flags: readonly string[], 
   ],
 ];
 
-for (const [what, flags, env] of surroundings) {
+for (const [what, flags, env] of isLongForm ? surroundings : surroundings.slice(0, 1)) {
   test(`a Node ${what} comes to the same state`, async (t) => {
     for (const evaluator of flags.includes("--stack-size=800") ? evaluators : evaluators.slice(0, 1)) {
       const { stdout } = await runPlain(folder, [evaluator, commands], { flags, env });

@@ -10,10 +10,15 @@ import { sha256 } from "../../../pools/sha256.ts";
 import { createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
 import { decodeOutcome, encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { answerQuestion } from "../../../state-machine/query.ts";
+import { isLongForm } from "../../search-size.ts";
 import { signatures } from "../../state-machine/step-contracts.ts";
 import { call, evaluators, harms, publish, start } from "./hostile-contracts.ts";
 
+/** These use all their gas three times in each evaluator, which takes seconds. */
+const onlyInLongForm = /^(a quorum of many|the rest of a long list)/;
+
 for (const [what, source, expected, args] of harms) {
+  if (!isLongForm && onlyInLongForm.test(what)) continue;
   test(`${what} ends, and the state stays usable`, (t) => {
     const outcomes = evaluators.map((evaluator) => {
       const contracts = start(evaluator, source);

@@ -49,6 +49,7 @@ export function testStandardModule(
   path: string,
   mutations: readonly Mutation[],
   metElsewhere: readonly string[] = [],
+  triesLine: (at: number) => boolean = () => true,
 ): void {
   const source = sourceOf(path);
   loadStandardModule(path);
@@ -73,6 +74,7 @@ export function testStandardModule(
   for (const [at, line] of lines.entries()) {
     if (!/^\s+(?:require |let _ = )/.test(line) || metElsewhere.some((name) => line.endsWith(` else ${name}`)))
       continue;
+    if (!triesLine(at)) continue;
     test(`${path}: without line ${at + 1} its tests fail: ${line.trim()}`, (t) => {
       const tried = tryOut(path, lines.filter((_, i) => i !== at).join("\n"));
       t.true("codes" in tried || flawsOf(tried.tested).length > 0);

@@ -7,13 +7,19 @@ import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { hasFiller, isNameCodePoint } from "../../../state-machine/demo/account-name.ts";
-import { testStandardModule } from "./module-cases.ts";
+import { isLongForm, searchSeed } from "../../search-size.ts";
+import { type Mutation, testStandardModule } from "./module-cases.ts";
+
+/** The short form removes only the checks in every fifth line of a module. */
+function testRecords(path: string, mutations: readonly Mutation[], metElsewhere: readonly string[] = []): void {
+  testStandardModule(path, mutations, metElsewhere, (at) => isLongForm || (at + searchSeed) % 5 === 0);
+}
 
 // std/lease: things that are lent and come back.
 
 const renewed = "      put stock[org, id] = Thing(piece, OnLoan(by, until, Nobody), condition)\n";
 
-testStandardModule("std/lease", [
+testRecords("std/lease", [
   ["a renewed thing is lost", renewed, "", "never-used"],
   [
     "a returned thing is lost",
@@ -47,7 +53,7 @@ testStandardModule("std/lease", [
 const kept = "  put owned[maker, id] = Owned { owner = to, object }\n";
 const moved = "  deposit(to, object)\n";
 
-testStandardModule("std/object", [
+testRecords("std/object", [
   ["what is deposited is lost", kept, "", "never-used"],
   ["what is deposited is in two rows", kept, kept + kept, "used-twice"],
   [
@@ -87,7 +93,7 @@ testStandardModule("std/object", [
 const paid = "deposit(to, withdraw(u, vault(group), n, selfAuth))";
 const changedGroup = "put groups[group] = checked(need, members, row.version + 1)";
 
-testStandardModule("std/multisig", [
+testRecords("std/multisig", [
   ["what is paid goes nowhere", paid, "{ let c = withdraw(u, vault(group), n, selfAuth) }", "never-used"],
   [
     "what is paid is dropped",
@@ -131,7 +137,7 @@ testStandardModule("std/multisig", [
 
 // std/roles: roles that an organisation gives and takes.
 
-testStandardModule("std/roles", [
+testRecords("std/roles", [
   [
     "nobody signs for who pins",
     "text : Text, by : Principal) signed by by =",
@@ -172,7 +178,7 @@ testStandardModule("std/roles", [
 
 const changed = "  put accounts[name] = Account { deed, owner, state, version = has + 1 }\n";
 
-testStandardModule("std/account", [
+testRecords("std/account", [
   ["a changed account is lost", changed, "", "never-used"],
   [
     "an account handed over is lost",
@@ -246,4 +252,4 @@ test("a name may have the letters that the demonstration ledger's have, and thos
 
 // std/books: its rows are Data, so its own tests protect them.
 
-testStandardModule("std/books", []);
+testRecords("std/books", []);

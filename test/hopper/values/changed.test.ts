@@ -4,7 +4,7 @@
  */
 import test from "ava";
 import fc from "../../properties.ts";
-import { seededRuns } from "../../search-size.ts";
+import { isLongForm, seededRuns } from "../../search-size.ts";
 import { changeLines } from "../check/change-lines.ts";
 import { check } from "../check/modules.ts";
 import { ann, bob, eur, runKeeping, startBank, usd } from "./bank.ts";
@@ -101,9 +101,9 @@ test("changed programs never mix two units, and never spend without the owner", 
         done.set(what, (done.get(what) ?? 0) + 1);
       }
     }),
-    { ...seededRuns(1500), includeErrorInReport: true },
+    { ...seededRuns(isLongForm ? 1500 : 600), includeErrorInReport: true },
   );
   t.log(`${ran} changed programs still check: ${[...done].map(([what, n]) => `${what} ${n}`).join(", ")}`);
-  t.true(ran >= 50, `${ran} programs`);
-  for (const command of commands) t.true((done.get(command) ?? 0) >= 5, command);
+  t.true(ran >= (isLongForm ? 50 : 20), `${ran} programs`);
+  for (const command of commands) t.true((done.get(command) ?? 0) >= (isLongForm ? 5 : 2), command);
 });

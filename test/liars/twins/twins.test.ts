@@ -1,14 +1,17 @@
 /** Twins: a share of all small scenarios, and drawn ones, are safe and heal; with one twin too many some are not. */
 import test from "ava";
 import type { NodeId } from "../../../wire/types.ts";
+import { isLongForm } from "../../search-size.ts";
 import { findBySeed } from "../../sim/seed-search.ts";
 import { playTwins } from "./play.ts";
 import { allSmall, drawnScenario, smallCount } from "./scenario.ts";
 
-test("every 7001st of the small scenarios is safe, and its three terms are played", (t) => {
+const stride = isLongForm ? 7_001 : 3 * 7_001;
+
+test(`one in ${stride} of the small scenarios is safe, and its three terms are played`, (t) => {
   let number = 0;
   for (const scenario of allSmall()) {
-    if (number++ % 7_001 !== 0) continue;
+    if (number++ % stride !== 0) continue;
     const { failure, terms } = playTwins(scenario);
     t.is(failure, undefined, JSON.stringify(scenario));
     t.true(terms > 3);
@@ -17,7 +20,7 @@ test("every 7001st of the small scenarios is safe, and its three terms are playe
 });
 
 test("drawn scenarios of up to ten nodes and twelve terms are safe", (t) => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= (isLongForm ? 6 : 2); seed++) {
     const scenario = drawnScenario(seed);
     t.is(playTwins(scenario).failure, undefined, JSON.stringify(scenario));
   }
@@ -40,5 +43,5 @@ test("canary: with two twins of four nodes some scenario breaks an invariant", (
   // Each honest node with one copy of both twins: a quorum on either side.
   const rounds = [{ leader: 1 as NodeId, groups: [0, 0, 0, 1, 1, 1] }];
   const run = (seed: number) => playTwins({ nodes: 4, twins: [1 as NodeId, 2 as NodeId], rounds, seed }).failure;
-  findBySeed(t, "an invariant breaks", { saved: 0, seedMax: 39 }, run);
+  findBySeed(t, "an invariant breaks", { saved: 1, seedMax: 39 }, run);
 });

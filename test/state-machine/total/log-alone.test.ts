@@ -18,9 +18,9 @@ const firstSeed = Number(process.env.JUNO_SEED ?? 1);
 const allSeeds = Array.from({ length: Number(process.env.JUNO_LOGS ?? newestRules) }, (_, i) => firstSeed + i);
 const rulesOf = (seed: number): number => 1 + (seed % newestRules);
 const logOf = (seed: number): Log => randomLog(seed, rulesOf(seed), 30);
-/** The long form has a log for each version of the rules, and the short form only for the oldest and the newest. */
+/** The long form has a log for each version of the rules, and the short form only for the newest. */
 const hasAllLogs = isLongForm || process.env.JUNO_LOGS !== undefined;
-const seeds = allSeeds.filter((seed) => hasAllLogs || [1, newestRules].includes(rulesOf(seed)));
+const seeds = allSeeds.filter((seed) => hasAllLogs || rulesOf(seed) === newestRules);
 
 function startThread(stackSizeMb: number): Worker {
   return new Worker(new URL("./replay-thread.ts", import.meta.url), { resourceLimits: { stackSizeMb } });
@@ -124,16 +124,17 @@ const deepTable = publish(
 data D100 = E\ntable t : Nat => D0\ncommand go () =\n  put t[0] = E0`,
 );
 
-test.serial(
-  "deeply nested types have an outcome: under rules 3 on a small stack, and under rules 1 on that of any host",
-  async (t) => {
-    const now = await textsOn(smallStack, 3, [deepTable, call("b", "go"), ...deepField(90)]);
-    t.regex(now[1] ?? "", /^\(\) for/);
-    t.regex(now[4] ?? "", /takes too long to check/);
-    const thread = startThread(firstStackKb / 1024);
-    t.teardown(() => thread.terminate());
-    const old = await textsOn(thread, 1, [...deepField(79), ...deepField(90).slice(2)]);
-    t.regex(old[2]?.slice(0, 100) ?? "", /this is a D79\(List\(List/);
-    t.regex(old[3] ?? "", /takes too long to check/);
-  },
-);
+if (isLongForm)
+  test.serial(
+    "deeply nested types have an outcome: under rules 3 on a small stack, and under rules 1 on that of any host",
+    async (t) => {
+      const now = await textsOn(smallStack, 3, [deepTable, call("b", "go"), ...deepField(90)]);
+      t.regex(now[1] ?? "", /^\(\) for/);
+      t.regex(now[4] ?? "", /takes too long to check/);
+      const thread = startThread(firstStackKb / 1024);
+      t.teardown(() => thread.terminate());
+      const old = await textsOn(thread, 1, [...deepField(79), ...deepField(90).slice(2)]);
+      t.regex(old[2]?.slice(0, 100) ?? "", /this is a D79\(List\(List/);
+      t.regex(old[3] ?? "", /takes too long to check/);
+    },
+  );
