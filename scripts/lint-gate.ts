@@ -9,6 +9,7 @@ import { gateTiers, selectFiles } from "../test/together/selection.ts";
 /** No verdict of the gate depends on the clocks of these files. */
 const mayUseClocks: readonly string[] = [
   "test/eventually.ts",
+  "test/own-clock.ts",
   // It reports the time that each file took.
   "test/together/progress.ts",
   // They delay bytes or give up on a command only if a test asks for that. The load's times only order its history.
@@ -19,6 +20,12 @@ const mayUseClocks: readonly string[] = [
 const named = process.argv.slice(2);
 const tests = named.length > 0 ? named : gateTiers.flatMap((tier) => selectFiles({ tier }));
 const files = withImportedFiles(tests).filter((file) => !mayUseClocks.includes(file));
-const args = ["lint", "--config-path=biome.gate.json", "--max-diagnostics=none", "--reporter=concise"];
+const args = [
+  "lint",
+  "--config-path=biome.gate.json",
+  "--diagnostic-level=error",
+  "--max-diagnostics=none",
+  "--reporter=concise",
+];
 const { status } = spawnSync(process.execPath, ["node_modules/.bin/biome", ...args, ...files], { stdio: "inherit" });
 process.exitCode = status ?? 1;

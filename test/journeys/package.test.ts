@@ -15,7 +15,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, junoEntry, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
-import { blocksOf, follow, type Reader } from "../package/follow-page.ts";
+import { blocksOf, follow, type Reader, stopAll } from "../package/follow-page.ts";
 import { installPackage } from "../package/installed-package.ts";
 import { newcomer, packageEnv } from "../package/newcomer.ts";
 import { untilGateway } from "../pages/reader.ts";
@@ -108,6 +108,7 @@ test.serial("runs the commands of Getting started", async (t) => {
     await untilGateway(person);
     await untilAllAnswer(person);
   });
+  t.deepEqual(await stopAll(person), [0]);
 });
 
 test.serial("runs the README's contract", async (t) => {

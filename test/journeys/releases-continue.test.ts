@@ -50,7 +50,7 @@ test.serial("the nodes of 0.1 continue, and finish the migration that was under 
   t.regex(await publish(), /^Published wide/);
   const { commitIndex } = await cluster.agreement();
   await eventually("node1's disk", async () => (await cluster.status(1))?.durable?.commitIndex >= commitIndex);
-  await cluster.end(1, "SIGTERM");
+  for (const node of [0, 1, 2, 3]) t.is(await cluster.end(node, "SIGTERM"), 0);
   const report = audit(ledger);
   t.true(report.ok && report.commitIndex >= commitIndex);
 });

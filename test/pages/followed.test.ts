@@ -1,4 +1,4 @@
-/** Fails when a task page gets commands that no test runs. It only reads the tests' sources, since most of them are in the slow tier. */
+/** Fails when a task page gets commands that no test runs. It only reads the tests' sources, since most of them are in the system tier. */
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "ava";
@@ -15,7 +15,7 @@ const followedWhole = [
 ];
 
 const exceptions = {
-  "README.md: # Juno": "a list of commands that take minutes; test/e2e runs their verbs in small sizes",
+  "README.md: # Juno": "a list of commands that take minutes; test/journeys runs them in small sizes",
   "README.md: Performance": "the same; test/bench/pages.test.ts compares their flags with the pictures' runs",
   "docs/clients/deals.md: Two gateways":
     "the test uses the cluster that the same `juno up` has started for another page",
