@@ -26,8 +26,11 @@ type NumberingParts = {
   readonly repeatMs: number;
 };
 
+/** The highest numbers that a validator has reported since the asking began, and the lowest for commands. */
+type Reported = UsedNumbers & { readonly lowestCommand: number };
+
 export type Numbering = NumberingParts & {
-  readonly answers: Map<NodeId, UsedNumbers>;
+  readonly answers: Map<NodeId, Reported>;
   /** Queries that asked for used numbers. */
   readonly asked: Set<RequestId>;
   /** When the wait for n-f answers ends, and when the question is repeated; undefined until a validator is asked. */
@@ -126,12 +129,15 @@ export function endNumberingGrace(numbering: Numbering): void {
 export function addUsedNumbers(numbering: Numbering, from: NodeId, outcome: Uint8Array): void {
   const answer = decodeUsedNumbers(outcome);
   if (answer === undefined) return;
-  numbering.answers.set(from, answer);
+  const earlier = numbering.answers.get(from) ?? { ...answer, lowestCommand: answer.command };
+  numbering.answers.set(from, {
+    command: Math.max(earlier.command, answer.command),
+    query: Math.max(earlier.query, answer.query),
+    lowestCommand: Math.min(earlier.lowestCommand, answer.command),
+  });
   const command = usedBy(numbering, "command");
   const query = usedBy(numbering, "query");
-  if (command === undefined || query === undefined) return;
-  // A liar could otherwise lower a proven number by answering again.
-  if (!numbering.isReady || command >= numbering.used.command) numbering.used = { command, query };
+  if (command !== undefined && query !== undefined) numbering.used = { command, query };
 }
 
 /** Ends the asking if the answers prove a number, and no further ones are worth a wait. True if it ends now. */
@@ -148,11 +154,12 @@ export function finishNumbering(numbering: Numbering, now: number): boolean {
 }
 
 /**
- * True if liars cannot have lowered the number for commands either: f+1 validators, and so an honest one, report no
- * higher one. That holds for any 2f+1 answers, and for f+1 equal ones. A low number for queries costs only a repeat.
+ * True if liars cannot have lowered the number for commands either: f+1 validators, and so an honest one, have reported
+ * no higher one. That holds for any 2f+1 answers, and for f+1 equal ones. Earlier answers count too, since the latest
+ * ones may never be equal while another process uses the key. A low number for queries costs only a repeat.
  */
 function isProven({ answers, validators, used }: Numbering): boolean {
-  const notHigher = [...answers.values()].filter(({ command }) => command <= used.command);
+  const notHigher = [...answers.values()].filter(({ lowestCommand }) => lowestCommand <= used.command);
   return notHigher.length > faultyMax(validators.size);
 }
 

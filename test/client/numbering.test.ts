@@ -147,6 +147,17 @@ test("a client greets and asks again if answers are lost or differ", (t) => {
   }
 });
 
+test("a client that reaches only f+1 validators gets a number while another process uses its key", (t) => {
+  const validators = [reports(used), reports(used + 5, 400)];
+  const { send, passTime, sentOf } = clientOf(validators);
+  send();
+  for (let round = 1; round <= 3; round++) {
+    validators.splice(0, 2, reports(used + 100 * round), reports(used + 100 * round + 5, 400));
+    passTime(scaledLimits().minMs);
+  }
+  t.true(isNear(sentOf("command")[0]?.request));
+});
+
 test("after a rest, a client waits again for the numbers that other processes have used", (t) => {
   const validators = Array(4).fill(reports(used));
   const { send, passTime, sentOf } = clientOf(validators);
