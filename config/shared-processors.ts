@@ -46,7 +46,7 @@ const reportMsMax = 32_000;
 
 /**
  * The time between a validator's reports, where nodes share processors. Each node handles each report, so one a second would leave no
- * time for commands. Gateways wait this much longer for an entry's time.
+ * time for commands.
  */
 export function sharedReportMs(timeoutScale = 1): number {
   return timeoutScale > 1 ? Math.min(2_000 * timeoutScale, reportMsMax) : 0;

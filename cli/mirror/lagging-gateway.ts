@@ -4,7 +4,7 @@ import type { Gateway } from "../../sdk/http.ts";
 import { withStaleReads } from "../../sdk/stale-reads.ts";
 import { Behind, jsonWithRetries } from "../with-gateway.ts";
 
-/** A gateway that reads no entry for this long counts as unavailable. It gives its nodes the same time. */
+/** A gateway that reads no entry for this long counts as unavailable. At `timeoutScale` 1, it gives its nodes the same time. */
 export const stalledMs = 60_000;
 /** A gateway that has just started, or has lost a connection, gets this long to reach the validators. */
 const cutOffMs = 3_000;

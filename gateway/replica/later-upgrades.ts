@@ -33,7 +33,7 @@ export async function untilUpgraded(
     },
     () => undefined,
   );
-  await waitFor(asking, ms, signal);
+  await waitFor(asking, ms * replica.timeoutScale, signal);
   if (newest === undefined) return "unknown";
   if (newest.every((position, i) => position === known[i]?.position)) return "current";
   const wanted = Math.max(...newest);
