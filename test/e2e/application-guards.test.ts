@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test from "ava";
 import { ledgerOf } from "../../client/ledger.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { eventually } from "../eventually.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { clusterIn, example, gatewayOf, initWith, juno, saved } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
@@ -14,7 +15,6 @@ const single = { ...mostlyIdle, JUNO_THREADS_LAYOUT: "single" };
 /** A counter that answers queries in SQL. Any version but the first stores `since` in its migration. */
 const counter = (since?: string) => `import { randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
-import { eventually } from "../eventually.ts";
 export function create(snapshot) {
   const state = snapshot ? JSON.parse(Buffer.from(snapshot)) : { count: 0, ${since ? "since: 0" : ""} };
   ${since ? `state.since ??= ${since};` : ""}

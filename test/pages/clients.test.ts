@@ -7,6 +7,7 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
 import { blocksOf, follow, run, stopAll } from "../package/follow-page.ts";
 import { ask, read } from "./operator.ts";
@@ -145,7 +146,6 @@ test.serial("the JavaScript client sends commands, calls a contract and checks a
   t.is(await runModule(first, "console.log(results[1].text);"), "Just (5 % 1)\n");
   const given = `import { checkReceipt, connect } from "juno-bft";
 import { money } from "./money.ts";
-import { eventually } from "../eventually.ts";
 const ledger = await connect("juno-data/client0/config.toml");
 const call = { module: "std/money", command: "transfer", args: ${JSON.stringify(payment)} };
 const [{ u, from, to }, payments] = [call.args, [call.args]];`;

@@ -88,6 +88,14 @@ test("a node's thread does not start among the quick tests and the searches", (t
   t.regex(spawnSync(process.execPath, args, { encoding: "utf8" }).stderr, /is a system test/);
 });
 
+test("the gate's lint finds sleeps and clocks, also in a helper that a file loads", (t) => {
+  const args = ["scripts/lint-gate.ts", "test/chaos/floods.test.ts"];
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  t.is(status, 1);
+  t.regex(stderr, /measure-flood\.ts:.*does not sleep/);
+  t.regex(stderr, /measure-flood\.ts:.*must not depend on the machine's speed/);
+});
+
 test("a change touches the areas that name its folder, or that load it", (t) => {
   t.deepEqual(areasTouchedBy(["bench/check.ts"]), ["bench"]);
   t.deepEqual(areasTouchedBy(["transport/frame.ts", "sdk/types.ts"]), ["gateway", "nodes"]);

@@ -133,6 +133,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "docs",
       "README.md",
       "package.json",
+      "test/upgrades",
       ".ci",
     ],
   },
