@@ -23,7 +23,7 @@ import { startGateway } from "../../gateway/start-gateway.ts";
 import { rangeOfArchive } from "../../ledger/backup/archive.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterIn, gatewayOf, httpOf, initWith, juno } from "../e2e/application-cluster.ts";
-import { mostlyIdle } from "../e2e/cluster-processes.ts";
+import { mostlyIdle, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { builtShim, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
 import { expectAlertAt, expectAlerts, lasting, type Scrape, scrape } from "./alerts.ts";
@@ -194,7 +194,8 @@ test.serial("a node that has lost the state before its log says so", async (t) =
   await untilPruned(cluster);
   for (const node of [0, 1]) await cluster.end(node, "SIGTERM");
   for (const file of globSync(join(cluster.layout.nodes[0].dir, "data/{checkpoint,snapshot}*"))) rmSync(file);
-  cluster.start(0, env);
+  // The node ends if nobody offers a state in time, and its peer may be slow to start.
+  cluster.start(0, { ...env, ...patient });
   await untilStatus(cluster, /WARNING: node0: the state before the log's first entry is missing.*keep them running/);
   cluster.start(1, env);
   t.truthy(await untilStatus(cluster, noWarning));

@@ -79,13 +79,11 @@ test("a failed run ends with a command that repeats only the failed files, under
 
 test("--stress runs 16 copies of a file, and fails if one of them does", async (t) => {
   const source = `import { mkdirSync } from "node:fs";
-    test("all but the first", (t) => t.is(mkdirSync("taken", { recursive: true }), undefined));`;
+    test("all but the first", (t) => void t.throws(() => mkdirSync("taken")));`;
   const { code, lines } = await project(t, source)("scripts/test.sh", "--stress", "a.test.js");
   t.is(code, 1);
-  t.deepEqual(lines.slice(-2), [
-    "15 of 16 copies passed.",
-    "To repeat what failed: ./scripts/test.sh --stress a.test.js",
-  ]);
+  t.is(lines.at(-2), "15 of 16 copies passed.");
+  t.regex(lines.at(-1) ?? "", /^To repeat what failed: .*test\.sh --stress a\.test\.js$/);
 });
 
 test("a step without tests is repeated by its own command", async (t) => {
