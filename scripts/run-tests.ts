@@ -28,6 +28,7 @@ const basicPrograms =
 
 function barePath(folder: string): string {
   mkdirSync(folder);
+  symlinkSync(process.execPath, join(folder, "node"));
   for (const name of basicPrograms.split(" ")) {
     const path = findProgram(name);
     if (path !== undefined) symlinkSync(resolve(path), join(folder, name));

@@ -64,8 +64,7 @@ function installedCheckout(path: string): string {
   mkdirSync(join(path, "node_modules"), { recursive: true });
   for (const file of ["package.json", "scripts/juno.sh", "scripts/install.sh"])
     cpSync(join(checkout, file), join(path, file));
-  for (const linked of ["cli", "node_modules/.bin", "node_modules/node"])
-    symlinkSync(join(checkout, linked), join(path, linked));
+  symlinkSync(join(checkout, "cli"), join(path, "cli"));
   for (const file of ["package-lock.json", "node_modules/.juno-installed"]) writeFileSync(join(path, file), "{}");
   return path;
 }
