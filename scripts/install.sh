@@ -30,6 +30,7 @@ download_node() {
 
   local needed="Juno needs Node.js $major_min or newer, and this machine has $(node --version)."
   local remedy="Install it from https://nodejs.org or with your package manager"
+  if [ -t 2 ]; then echo "Downloading Node.js $major_min (once) ..." >&2; fi
   error=$(npm install --prefix .node --no-save --ignore-scripts --no-audit --no-fund --loglevel=error "$package@$major_min" 2>&1) ||
     stop "$needed npm could not download it (${error%%$'\n'*}). $remedy."
   if ! runtime=$(supported_file "$downloaded"); then

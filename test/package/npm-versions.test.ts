@@ -37,7 +37,7 @@ test.serial("with Node.js 18 and its npm, a fresh clone downloads Node.js 26, an
   const options = { cwd: join(tools, "juno"), env: { ...process.env, PATH, NODE_OPTIONS: "" } };
   const { stdout, stderr } = await execute("scripts/juno.sh", ["version"], options);
   t.regex(stderr, /this machine has v18\..* has downloaded v26\./);
-  t.regex(stdout, /\b26\.\d/);
+  t.regex(stdout, /Node v26\./);
   t.regex((await execute("npx", ["node", "--version"], options)).stdout, /^v26\./);
   t.is((await execute("git", ["status", "--short"], options)).stdout, "");
 });
