@@ -25,6 +25,9 @@ const environmentVariables = {
   ].join(" "),
 };
 
+/** A file can start a cluster, with a process for each node. On a large machine, two files for each processor would exhaust its memory. */
+const filesAtOnceMax = 32;
+
 export default {
   files: selectionOfRun === undefined ? ["test/**/*.test.ts"] : entryFiles(selectionOfRun),
   require: isCheck ? ["./test/together/before-file.ts"] : [],
@@ -32,7 +35,7 @@ export default {
   environmentVariables,
   workerThreads: false,
   // Files with clusters wait for about half of their time. Still more files would only keep more idle nodes running.
-  concurrency: process.env.JUNO_TESTS === "speed" ? 1 : 2 * availableParallelism(),
+  concurrency: process.env.JUNO_TESTS === "speed" ? 1 : Math.min(filesAtOnceMax, 2 * availableParallelism()),
   sortTestFiles: byStart,
   timeout: "4m",
 };

@@ -1,4 +1,4 @@
-/** How many processors and how much memory a node or a client plans its threads for. */
+/** How many processors and how much memory a node, a client or an audit plans its threads for. */
 
 import { totalmem } from "node:os";
 import { availableProcessors } from "./available-processors.ts";
@@ -42,4 +42,12 @@ export function signingThreads(nodesHere: number, processors: number = usablePro
 /** The verifying threads of each of so many nodes, which share half of the processors. */
 export function verifierThreads(nodes: number, processors: number = usableProcessors()): number {
   return Math.max(1, Math.min(verifierThreadsMax, Math.floor(processors / 2 / nodes)));
+}
+
+/** One thread reads and hashes the log for all of them, and each further one costs about 12 MiB and 9 GiB of address space. */
+const auditThreadsMax = 8;
+
+/** The threads on which an audit checks signatures. */
+export function auditThreads(processors: number = usableProcessors()): number {
+  return Math.min(auditThreadsMax, processors);
 }

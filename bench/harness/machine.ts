@@ -11,7 +11,6 @@ import { groupName } from "../../cluster/ops/launch/process-groups.ts";
 import { askToStop, canSignal, launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { availableProcessors } from "../../config/available-processors.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { CommittedCommand } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -177,7 +176,7 @@ async function countAudited(dir: string, name: string, after: number, signal: Ab
   const engine = "simd";
   const { verify } = await loadEngine(engine);
   const files = [ledgerFileOf(dir, name)];
-  const report = await auditInParallel({ files, genesis, verify, onCommitted, engine, threads: availableProcessors() });
+  const report = await auditInParallel({ files, genesis, verify, onCommitted, engine });
   signal.throwIfAborted();
   if (!report.ok) throw new Error(`the audit of ${name} failed: ${report.reason}`);
   if (report.first > 1) throw new Error(`${name} has pruned its log; leave out --audit or log.keepEntries`);

@@ -8,7 +8,6 @@ import { flawOfState } from "../../cluster/replica/check-state.ts";
 import { loadForReplay, replacementLines } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { usableProcessors } from "../../config/processors.ts";
 import type { FilesOptions, FilesReport } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
@@ -33,7 +32,7 @@ export async function audit(this: Context, flags: AuditFlags, ...paths: string[]
   const ledger = await ledgerToAudit(this, flags, paths, flags.engine);
   if (ledger === undefined) return;
   const progress = createProgress(this.process.stderr, "entries", progressLineMs);
-  const { engine, threads = usableProcessors() } = flags;
+  const { engine, threads } = flags;
   const ofLog = await auditInParallel({ ...ledger, engine, threads, onProgress: progress.update });
   const report = ofLog.ok ? (badState(ledger) ?? ofLog) : ofLog;
   progress.finish();

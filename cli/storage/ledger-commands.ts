@@ -51,7 +51,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
       threads: {
         kind: "parsed",
         parse: wholeNumberIn(1, 256),
-        brief: "Threads that check signatures; one for each processor unless given",
+        brief: "Threads that check signatures; unless given, one for each processor, and at most 8",
         placeholder: "count",
         optional: true,
       },

@@ -1,8 +1,9 @@
 /**
- * An audit that uses all cores: this thread reads and hashes the log, and the verifier pool checks the clients' signatures.
+ * An audit on several cores: this thread reads and hashes the log, and the verifier pool checks the clients' signatures.
  *
  * Rule  the report is that of `auditFiles`: verdicts are read in log order, and an invalid signature comes before any later fault
  */
+import { auditThreads } from "../../config/processors.ts";
 import { type ClientSignature, invalidSignatureOf } from "../../ledger/audit/audit.ts";
 import { auditFilesInSteps, type FilesOptions, type FilesReport } from "../../ledger/audit/audit-files.ts";
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
@@ -14,7 +15,8 @@ import { verifyBatch } from "../../pools/verify-batch.ts";
 /** `onCommitted` gets commands before their signatures are checked, so they count only if the report is good. */
 export type ParallelAudit = Omit<FilesOptions, "checkLater"> & {
   readonly engine: EngineName;
-  readonly threads: number;
+  /** Default: `auditThreads`. */
+  readonly threads?: number | undefined;
 };
 
 /** A batch of signatures, with the entry that each belongs to. */
@@ -30,7 +32,11 @@ const batchBytes: number = 1024 * 1024;
 const batchesPerThread = 2;
 
 /** Rejects with one line if the engine cannot run on this machine. */
-export async function auditInParallel({ engine, threads, ...options }: ParallelAudit): Promise<FilesReport> {
+export async function auditInParallel({
+  engine,
+  threads = auditThreads(),
+  ...options
+}: ParallelAudit): Promise<FilesReport> {
   await using opened = new AsyncDisposableStack();
   let pool: Verifier | undefined;
   let batch = createBatch();

@@ -1,6 +1,8 @@
 import test from "ava";
+import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
 import { chooseLayout } from "../../cluster/node/choose-layout.ts";
-import { signingThreads, usableProcessors, verifierThreads } from "../../config/processors.ts";
+import { processCount } from "../../cluster/ops/launch/process-groups.ts";
+import { auditThreads, signingThreads, usableProcessors, verifierThreads } from "../../config/processors.ts";
 
 test("threads follow the limits of a container, and stop where more would not help", (t) => {
   for (const [host, mebibytes, layout, verifiers] of [
@@ -37,4 +39,15 @@ test("a client signs on threads only if the nodes of its machine leave processor
   ];
   for (const [nodes, processors, threads] of cases)
     t.is(signingThreads(nodes, processors), threads, `${nodes} on ${processors}`);
+});
+
+test("no default grows to 192 processors", (t) => {
+  t.deepEqual(
+    [1, 7, 8, 9, 192].map((processors) => auditThreads(processors)),
+    [1, 7, 8, 8, 8],
+  );
+  t.is(verifierThreads(1, 192), 4);
+  t.is(signingThreads(0, 192), 3);
+  t.is(processCount("auto", 4, 192), 4);
+  t.is(sharedWorkloadOf({ quick: false }, {}, 192).generators, 8);
 });

@@ -1,7 +1,10 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { auditInParallel } from "../../cli/storage/parallel-audit.ts";
+import { usableProcessors } from "../../config/processors.ts";
 import { type AuditReport, audit, progressEntries } from "../../ledger/audit/audit.ts";
 import { auditFiles } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
@@ -136,6 +139,30 @@ test("on several threads, the report is that of single checks: the first fault c
     t.is(report.ok ? undefined : report.index, first);
     t.deepEqual(report, auditFiles(options));
   }
+});
+
+test.serial("on 192 processors it starts at most eight threads, unless it is given a number", async (t) => {
+  const commands = Array.from({ length: 1100 }, (_, i) => command(1, i + 1, Uint8Array.of(1)));
+  const first = chained(1, cluster, entriesOf(commands.slice(0, 1050), Array(1050).fill(1)));
+  const second = chained(1051, headOf(first), entriesOf(commands.slice(1050), Array(50).fill(1)));
+  const options = { files: [storeWith(t, [first, second])], genesis, verify, engine: "simd" } as const;
+  const { availableParallelism } = os;
+  let started = 0;
+  const count = (): void => void started++;
+  os.availableParallelism = () => 192;
+  syncBuiltinESMExports();
+  process.on("worker", count);
+  t.teardown(() => {
+    process.off("worker", count);
+    os.availableParallelism = availableParallelism;
+    syncBuiltinESMExports();
+  });
+  t.like(await auditInParallel(options), { ok: true });
+  // A container's limits may allow fewer.
+  t.is(started, Math.min(8, usableProcessors()));
+  started = 0;
+  t.like(await auditInParallel({ ...options, threads: 9 }), { ok: true });
+  t.is(started, 9);
 });
 
 test("the first altered command is named", (t) => {
