@@ -1,19 +1,37 @@
 /** The processors that a process may use, as `taskset` of util-linux sets them. */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { type ReadText, readText } from "../../config/control-groups.ts";
 import type { Checked } from "../../wire/types.ts";
 
-/** The processors that this process may use, with second hardware threads last; or the reason why they are unknown or cannot be chosen. */
+/** The processors that this process may use, in the order of `fastestFirst`; or the reason why they are unknown or cannot be chosen. */
 export function usableProcessors(): Checked<readonly number[]> {
   if (process.platform !== "linux") return { ok: false, reason: "only Linux confines a process to some processors" };
   const probe = spawnSync("taskset", ["--version"], { stdio: "ignore" });
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {
-    const usable = allowedProcessors();
-    return { ok: true, value: usable.toSorted((a, b) => siblingRank(a, usable) - siblingRank(b, usable)) };
+    return { ok: true, value: fastestFirst(allowedProcessors()) };
   } catch {
     return { ok: false, reason: "/proc/self/status does not list the usable processors; this needs Linux" };
   }
+}
+
+/**
+ * Puts performance cores first, then efficiency cores, and second hardware threads last. A speed-up is relative to the first processor,
+ * so a slow one there would inflate it.
+ */
+export function fastestFirst(usable: readonly number[], read: ReadText = readText): number[] {
+  // On Intel's hybrid processors, `cpu_capacity` can be missing or equal for all cores. But their performance cores have this list.
+  const performanceCores = listedIn("/sys/devices/cpu_core/cpus", read);
+  const ranked = usable.map((processor) => ({
+    processor,
+    sibling: siblingRank(processor, usable, read),
+    kind: performanceCores.includes(processor) ? 0 : 1,
+    capacity: Number(read(`/sys/devices/system/cpu/cpu${processor}/cpu_capacity`)),
+  }));
+  return ranked
+    .toSorted((a, b) => a.sibling - b.sibling || a.kind - b.kind || b.capacity - a.capacity)
+    .map(({ processor }) => processor);
 }
 
 /** Throws except on Linux. */
@@ -37,10 +55,15 @@ export function physicalCoresOf(processors: readonly number[]): number {
 }
 
 /** 0 for the first usable hardware thread of a core. */
-function siblingRank(processor: number, usable: readonly number[]): number {
-  const file = `/sys/devices/system/cpu/cpu${processor}/topology/thread_siblings_list`;
-  const siblings = existsSync(file) ? processorsOf(readFileSync(file, "utf8").trim()) : [];
+function siblingRank(processor: number, usable: readonly number[], read: ReadText = readText): number {
+  const siblings = listedIn(`/sys/devices/system/cpu/cpu${processor}/topology/thread_siblings_list`, read);
   return siblings.filter((sibling) => sibling < processor && usable.includes(sibling)).length;
+}
+
+/** Empty if the file is missing. */
+function listedIn(file: string, read: ReadText): number[] {
+  const list = read(file).trim();
+  return list === "" ? [] : processorsOf(list);
 }
 
 /** Moves all threads of a running process to these processors. */
