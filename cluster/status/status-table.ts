@@ -17,7 +17,7 @@ export type StatusRow = {
   readonly before?: NodeStatus | undefined;
   /** Entries that it commits per second, if it has been watched. */
   readonly rate?: number | undefined;
-  /** How often the launcher has restarted it. */
+  /** How often the launcher has restarted it. Absent if no launcher watches it. */
   readonly restarts?: number;
   /** Shown in place of the role if the node does not answer, such as `busy`. */
   readonly note?: string;
@@ -169,8 +169,9 @@ function cellOf(column: Column, row: StatusRow, highest: number): string {
 
 /** The columns in which any row says something. */
 function useful(columns: readonly Column[], rows: readonly StatusRow[]): readonly number[] {
-  const hidden = new Set<string>();
-  if (rows.every(({ restarts }) => restarts === undefined)) hidden.add("RESTARTS");
+  // Only the launcher watches nodes over time. One status gives no rate, and only the mean processor use since the node's start.
+  const isWatched = rows.some(({ restarts }) => restarts !== undefined);
+  const hidden = new Set<string>(isWatched ? [] : ["CMD/S", "CPU", "RESTARTS"]);
   if (rows.every(({ status }) => (status?.logFrom ?? 1) === 1)) hidden.add("LOG FROM");
   return columns.flatMap(({ title }, i) => (hidden.has(title) ? [] : i));
 }

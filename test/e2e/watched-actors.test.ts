@@ -91,6 +91,7 @@ test.serial("status and metrics show the load of a flood, and forget it", async 
   const { stdout } = await runJunoHere(["status", "--dir", dir, "--timeout", "60"]);
   stop.abort();
   await flood;
+  t.notRegex(stdout, /CMD\/S|CPU/, "one call cannot measure them over the same seconds");
   t.regex(stdout, /BUSIEST THREAD +FULLEST MAILBOX\nnode0 .* [a-z][\w-]+ \d+% +([a-z][a-z -]+ [1-9]\d*|0)%$/m);
   t.deepEqual(Object.keys(busy.load?.actors ?? {}), actorNames);
   t.deepEqual(Object.keys(busy.load?.mailboxes ?? {}), Object.keys(busy.mailboxes));

@@ -66,9 +66,12 @@ test("a node that has left says why", (t) => {
   );
 });
 
-test("without a launcher nobody knows the restarts, so the column is left out", (t) => {
-  t.is(renderStatusTable([{ name: "node3" }], { width: 40 }), "NODE   ROLE       COMMIT\nnode3  no answer       -");
-  t.notRegex(renderStatusTable([{ name: "node1", status: leader }]), /RESTARTS/);
+test("without a launcher nobody knows restarts, rate and recent processor use, so their columns are left out", (t) => {
+  t.is(
+    renderStatusTable([{ name: "node3" }], { width: 40 }),
+    "NODE   ROLE       TERM  COMMIT  PEERS\nnode3  no answer     -       -      -",
+  );
+  t.notRegex(renderStatusTable([{ name: "node1", status: leader }]), /RESTARTS|CMD\/S|CPU/);
 });
 
 test("on a narrow screen the columns of least use are left out, and the load has a table of its own", (t) => {
@@ -121,8 +124,8 @@ test("a busy node shows its role if it answers, and what it reported last if it 
   t.is(
     renderStatusTable(
       [
-        { name: "node0", status: busy },
-        { name: "node1", note: "busy", last: leader },
+        { name: "node0", status: busy, restarts: 0 },
+        { name: "node1", note: "busy", last: leader, restarts: 0 },
       ],
       { width: 50 },
     ),
@@ -196,7 +199,7 @@ test("times are shown in two units, empty mailboxes and no peers as such", (t) =
     const [, row = ""] = renderStatusTable([{ name: "n", status: sampleStatus(changes) }]).split("\n");
     return row.split(/ +/);
   };
-  const up = (uptimeMs: number) => cells({ uptimeMs })[15];
+  const up = (uptimeMs: number) => cells({ uptimeMs })[13];
   t.deepEqual([0, 59_999, 60_000, 3_599_999, 3_600_000, 360_000_000].map(up), [
     "0s",
     "59s",
@@ -205,9 +208,9 @@ test("times are shown in two units, empty mailboxes and no peers as such", (t) =
     "1h00m",
     "100h00m",
   ]);
-  t.is(cells({ mailboxes: {} })[17], "-");
-  t.is(cells({ mailboxes: { a: { depth: 3, max: 0 } } })[17], "0%");
-  t.is(cells({ peers: [] })[14], "0/0");
+  t.is(cells({ mailboxes: {} })[15], "-");
+  t.is(cells({ mailboxes: { a: { depth: 3, max: 0 } } })[15], "0%");
+  t.is(cells({ peers: [] })[12], "0/0");
   t.is(cells({ leader: null })[3], "-");
 });
 
