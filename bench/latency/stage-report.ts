@@ -17,7 +17,7 @@ type Bar = {
 };
 
 export const stagesNote =
-  "each stage is a median of its own. The rest is what they leave of the measured one: the client's work, the way to the leader and back, and the waits between threads.";
+  "each stage is a median of its own. The time that they leave of the measured median is not attributed: it includes the client's work, the way to the leader and back, and the waits between threads.";
 
 function barsOf(summary: readonly Summary[]): Bar[] {
   return ofMetric(summary, stageMetric)

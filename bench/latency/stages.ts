@@ -11,7 +11,7 @@ export const stageNames = [
   "syncs and votes",
   "applying",
   // Signing, the way to the leader and back, checking signatures, and the waits between threads.
-  "client and back (the rest)",
+  "not attributed",
 ] as const;
 export type Stage = (typeof stageNames)[number];
 export const stageMetric = "median by stage";
@@ -63,8 +63,7 @@ export function stagesOf(
     "waiting for a batch": waiting,
     "syncs and votes": commit,
     applying,
-    // Signing, the way to the leader and back, checking signatures, and the waits between threads.
-    "client and back (the rest)": Math.max(0, client.p50Ms - client.lateMs - waiting - commit - applying),
+    "not attributed": Math.max(0, client.p50Ms - client.lateMs - waiting - commit - applying),
   };
 }
 

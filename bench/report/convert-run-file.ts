@@ -4,18 +4,27 @@ import { victimMetric } from "../faults/fault.ts";
 import { waitMetric } from "../faults/recovery-pictures.ts";
 import { placement, type Setup } from "../harness/setup.ts";
 import { seriesName, titles, unansweredMetric } from "../latency/rate-table.ts";
-import { stageMetric } from "../latency/stages.ts";
+import { type Stage, stageMetric } from "../latency/stages.ts";
 import { withTraits } from "./old-labels.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary } from "./series.ts";
 
 export function convertRunFile(file: RunFile): RunFile {
   const shares = withUnansweredShares(file.summary, Number(file.settings.seconds ?? 1));
-  return withTraits({
+  const converted = withTraits({
     ...file,
     setup: withPlacement(file.setup),
     summary: withCensoredWaits(withJoinedStages(withCeiling(shares))),
   });
+  return { ...converted, summary: converted.summary.map(withLastStageRenamed) };
+}
+
+/** Run files before version 0.15 name the last stage after the client. `compare` pairs figures by their names. */
+function withLastStageRenamed(figure: Summary): Summary {
+  return {
+    ...figure,
+    series: figure.series.replace(/client and back \(the rest\)$/, "not attributed" satisfies Stage),
+  };
 }
 
 /** Run files before version 0.7 have other words for the same placement. */

@@ -1,12 +1,13 @@
 /** The stages of a latency, and latencies that are only lower bounds. */
 
+import { readFileSync } from "node:fs";
 import test from "ava";
 import { drainSeconds, tallyOf } from "../../bench/harness/generator.ts";
 import { percentileMs } from "../../bench/harness/hdr.ts";
 import { createRandom } from "../../bench/harness/random.ts";
 import { isLowerBound } from "../../bench/latency/lower-bounds.ts";
 import { latencyTable } from "../../bench/latency/rate-table.ts";
-import { countedBetween, medianMs, stageMetric, stagesOf } from "../../bench/latency/stages.ts";
+import { countedBetween, medianMs, stageMetric, stageNames, stagesOf } from "../../bench/latency/stages.ts";
 import { latencyBenchmark } from "../../bench/latency.ts";
 import { convertRunFile } from "../../bench/report/convert-run-file.ts";
 import { traitsOfLabel } from "../../bench/report/old-labels.ts";
@@ -159,15 +160,28 @@ test("the table of stages ends with the measured median, and merges the syncs an
   }));
   t.regex(
     textOf([...rows, ...staged]),
-    /\n\nmedian in ms .*rest\) +measured\n100\/s +0\.00 +1\.00 +2\.00 +0\.00 +1\.00 +4\.00$/,
+    /\n\nmedian in ms .*not attributed +measured\n100\/s +0\.00 +1\.00 +2\.00 +0\.00 +1\.00 +4\.00$/,
   );
   const older = staged.flatMap((row) =>
     row.series === "syncs and votes"
       ? ["the log's syncs", "rounds of votes"].map((series) => ({ ...row, series, value: 1 }))
-      : row,
+      : { ...row, series: row.series.replace("not attributed", "client and back (the rest)") },
   );
   const { summary } = convertRunFile(unconvertedRun("latency", { rows: withOnlyLabels([...rows, ...older]) }));
+  t.like(
+    summary.find(({ traits }) => traits?.stage === 4),
+    { series: "not attributed", median: 1 },
+  );
   t.is(renderTable(latencyTable(summary)).join("\n"), textOf([...rows, ...staged]));
+});
+
+test("the manual explains each stage, and the published picture has the same names", (t) => {
+  const page = readFileSync("docs/benchmarking.md", "utf8");
+  const picture = readFileSync("docs/benchmarks/latency-stages.svg", "utf8");
+  for (const name of stageNames) {
+    t.true(page.includes(`\n| ${name} | `), name);
+    t.true(picture.includes(`>${name}<`), name);
+  }
 });
 
 test("the curves label the rates that were not sustained", (t) => {
