@@ -64,15 +64,18 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     context.process.stderr.write("Estimated duration of all parts: about two hours.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
+  let areAllRefused = true;
   for (const name of chosen) {
     if (signals.stop.aborted) break;
     const startedAt = performance.now();
-    if (!(await parts[name]())) failed.push(name);
+    const hasPassed = await parts[name]();
+    if (!hasPassed) failed.push(name);
+    areAllRefused &&= !hasPassed && context.process.exitCode === exitCodes.usage;
     context.process.stderr.write(`all: ${name} took ${Math.round((performance.now() - startedAt) / 1000)} s\n`);
   }
   signals.dispose();
-  if (failed.length > 0)
-    fail(context, exitCodes.failed, `all: some parts failed; repeat them with --only ${failed.join(",")}`);
+  const code = areAllRefused ? exitCodes.usage : exitCodes.failed;
+  if (failed.length > 0) fail(context, code, `all: some parts failed; repeat them with --only ${failed.join(",")}`);
 }
 
 /** Each part resolves with false if it fails. */

@@ -1,6 +1,8 @@
 /** `juno bench check`: fails if a ratio leaves its bounds, or in a checkout if a test of time or memory fails. */
+
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
+import { Stop } from "../cli/stop.ts";
 import { stepsMax } from "../deals/limits.ts";
 import { boundsWith, judge, type Ratio, renderVerdicts } from "./check/judge.ts";
 import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
@@ -84,6 +86,7 @@ async function measure(flags: RatioFlags, session: Session): Promise<Measured> {
         break;
       }
       session.signal.throwIfAborted();
+      if (error instanceof Stop && rows.length === 0) throw error;
       errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
     }
     session.say(`${name} took ${Math.round((performance.now() - startedAt) / 1000)} s`);

@@ -4,6 +4,7 @@
  * the number of verifying threads varies instead.
  */
 
+import { Stop } from "../cli/stop.ts";
 import { availableProcessors } from "../config/available-processors.ts";
 import { juno } from "../config/juno-command.ts";
 import { type Plan, validatorWorkload, xNameOf } from "./cores/entrants.ts";
@@ -68,7 +69,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const cores = availableProcessors();
   const tooMany = flags.cores?.find((count) => count > cores);
   if (tooMany !== undefined)
-    throw new Error(`--cores ${tooMany}: only ${cores} may be used here; ask for that many at most`);
+    throw new Stop(`--cores ${tooMany}: only ${cores} may be used here; ask for that many at most`);
   const plan = planOf(flags, { cores, processors, room: readRoom() }, session);
   const settings = runSettingsOf(plan, session);
   const { only = coresPartNames } = flags;
@@ -93,7 +94,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const results = { rows: session.keptRows(), notes: [], addRates: rateRecorder(rates, plan, session) };
   const { turns, parts, seconds } = scheduleOf(plan, results, session);
   if (parts.length === 0)
-    throw new Error("these parts do not apply to this workload, layout or system; leave out --only");
+    throw new Stop("these parts do not apply to this workload, layout or system; leave out --only");
   session.plan(settings, seconds);
   if (flags.only === undefined && !flags.quick)
     session.say(`For a run of five minutes: ${juno} bench cores ${shortCoresFlags}`);

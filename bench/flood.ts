@@ -1,5 +1,6 @@
 /** `juno bench flood`: batch sizes, queues and memory of the nodes during a flood. */
 
+import { Stop } from "../cli/stop.ts";
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import { floodUnderFaults } from "./faults/flood-under-faults.ts";
 import { hasShares, sharePicture, shareTable } from "./faults/share-report.ts";
@@ -54,7 +55,7 @@ export const faultsBenchmark: Benchmark<FloodFlags> = { ...floodBenchmark, name:
 async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   for (const flag of ["fault", "hosts", "application"] as const)
     if (flags.quietClient && flags[flag] !== undefined)
-      throw new Error(
+      throw new Stop(
         `the quiet client needs a healthy cluster with contracts on this machine; leave out --quiet-client or --${flag}`,
       );
   if (flags.fault !== undefined) return floodUnderFaults(flags, flags.fault, session);

@@ -4,6 +4,7 @@
  * command was due (see open-loop.ts).
  */
 
+import { Stop } from "../cli/stop.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import { startBenchGateway } from "./harness/bench-gateway.ts";
 import { type SweepFlags, type Via, viaNames, type WorkloadFlags } from "./harness/flags.ts";
@@ -124,11 +125,11 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     flags.via ?? (hasGateway && variants.length === 1 && !session.regions ? viaNames : ["library"]);
   // A query has no idempotency key.
   const via = asked.filter((name) => name !== "keyed" || workload.name !== "balances");
-  if (via.length === 0) throw new Error("queries have no idempotency keys; use --via gateway");
+  if (via.length === 0) throw new Stop("queries have no idempotency keys; use --via gateway");
   const overHttp = via.filter((name) => name !== "library");
   const gateway = overHttp.length > 0;
   if (gateway && !hasGateway)
-    throw new Error(
+    throw new Stop(
       "the gateway is measured only with money, balances or demo, and without --hosts or --audit; use --via library",
     );
   const { warmUp } = extentsOf({ ...flags, ...sizes });

@@ -8,6 +8,7 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
+import { Stop } from "../cli/stop.ts";
 import { floodCommand } from "../client/flood.ts";
 import { plural } from "../wire/plural.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
@@ -101,9 +102,9 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
     session.say(`peers: skipped, since ${version.reason}`);
     return undefined;
   }
-  if (flags.workload === "balances") throw new Error("etcd gets writes only; use --workload money or demo");
+  if (flags.workload === "balances") throw new Stop("etcd gets writes only; use --workload money or demo");
   if (workloadOf(flags).file !== undefined)
-    throw new Error("etcd cannot run your workload; use --workload money or demo");
+    throw new Stop("etcd cannot run your workload; use --workload money or demo");
   if (!hasH2load())
     session.say("peers: etcd is driven from Node only, without h2load (Debian: apt-get install nghttp2-client)");
   const base = flags.quick ? quick : full;

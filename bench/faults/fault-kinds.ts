@@ -1,4 +1,5 @@
 /** The faults that `--fault` names. */
+import { Stop } from "../../cli/stop.ts";
 import type { Fault, WorkloadFlags } from "../harness/flags.ts";
 import { canSuspend } from "../harness/machine.ts";
 import type { FaultKind } from "./fault.ts";
@@ -48,13 +49,13 @@ export function isPossibleHere(fault: Fault): boolean {
 /** Throws if one of the faults does not fit the workload, or if this system cannot cause it. */
 export function requirePossible(faults: readonly Fault[], { workload, application }: WorkloadFlags = {}): void {
   if (workload === "balances")
-    throw new Error("queries pass neither the leader nor the log; a fault needs a workload that has commands");
+    throw new Stop("queries pass neither the leader nor the log; a fault needs a workload that has commands");
   const unfit = faults.find((fault) => faultKinds[fault].needsDemo);
   if (application !== undefined && unfit !== undefined)
-    throw new Error(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
+    throw new Stop(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
   const fault = faults.find((fault) => !isPossibleHere(fault));
   if (fault !== undefined)
-    throw new Error(`${fault} suspends a process, which needs Linux or macOS; leave it out of --fault, or use WSL`);
+    throw new Stop(`${fault} suspends a process, which needs Linux or macOS; leave it out of --fault, or use WSL`);
 }
 
 export function isAudited(fault: Fault): boolean {

@@ -7,6 +7,7 @@
  *     const { commands } = await measureFlood(faulty.cluster, flood);
  *     await audit(commands, await fault.end());
  */
+import { Stop } from "../../cli/stop.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { type CallThread, startCalledThread } from "../harness/called-thread.ts";
 import { moduleFile } from "../harness/installation.ts";
@@ -58,12 +59,12 @@ export type FaultRun = {
 };
 
 export function requireTolerance(nodes: number): void {
-  if (nodes < 4) throw new Error("a cluster of fewer than 4 nodes tolerates no faulty node; use --nodes 4 or more");
+  if (nodes < 4) throw new Stop("a cluster of fewer than 4 nodes tolerates no faulty node; use --nodes 4 or more");
 }
 
 export function requireWholeLog({ settings }: Pick<Session, "settings">): void {
   if (settings.has("log.keepEntries"))
-    throw new Error("the audit after a fault needs the whole log; leave out log.keepEntries");
+    throw new Stop("the audit after a fault needs the whole log; leave out log.keepEntries");
 }
 
 export async function startFaultyCluster(

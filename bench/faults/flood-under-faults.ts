@@ -1,6 +1,7 @@
 /** `juno bench flood --fault`: floods each cluster first without its fault and then with it, and compares the rates. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Stop } from "../../cli/stop.ts";
 import type { FloodFlags } from "../flood.ts";
 import { requireOpenFiles } from "../harness/bench-cluster.ts";
 import { startSecondsOf, warmUpSecondsOf } from "../harness/durations.ts";
@@ -134,9 +135,9 @@ function checkFlags(flags: FloodFlags, faults: readonly Fault[], seconds: number
   for (const nodes of flags.nodes ?? []) requireTolerance(nodes);
   requirePossible(faults, flags);
   if (flags.down?.some((count) => count > 0))
-    throw new Error("a fault needs all nodes running; leave out --down or --fault");
-  if (flags.commands !== undefined) throw new Error("a fault lasts for a time; use --seconds instead of --commands");
-  if (seconds * 1000 < windowMs) throw new Error("--fault reports the worst five seconds; use --seconds 5 or more");
+    throw new Stop("a fault needs all nodes running; leave out --down or --fault");
+  if (flags.commands !== undefined) throw new Stop("a fault lasts for a time; use --seconds instead of --commands");
+  if (seconds * 1000 < windowMs) throw new Stop("--fault reports the worst five seconds; use --seconds 5 or more");
 }
 
 /** Records the generators' running totals until it is disposed. It asks no node, since a faulty one may not answer. */

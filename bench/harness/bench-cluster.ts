@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { Stop } from "../../cli/stop.ts";
 import { initCluster, sharingOf } from "../../cluster/ops/init/init-cluster.ts";
 import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
 import { flawOfSharedFiles } from "../../cluster/ops/launch/capacity.ts";
@@ -288,7 +289,7 @@ function nodeSettingsOf({
   ];
   for (const one of needed) {
     const other = set.find((given) => given !== one && given.split("=")[0] === one.split("=")[0]);
-    if (other !== undefined) throw new Error(`this measurement runs with ${one}; leave out ${other}`);
+    if (other !== undefined) throw new Stop(`this measurement runs with ${one}; leave out ${other}`);
   }
   const quiet = set.some((one) => one.startsWith("log.level=")) ? [] : ["log.level=warn"];
   // Nodes that share processors would add two long hops to a round, and overlap fewer rounds. Distant machines never choose that.

@@ -1,4 +1,5 @@
 /** Decides how many load generators share a workload, and starts their threads on this machine. */
+import { Stop } from "../../cli/stop.ts";
 import { usableProcessors } from "../../config/processors.ts";
 import { startCalledThread } from "./called-thread.ts";
 import type { SweepFlags, WorkloadFlags } from "./flags.ts";
@@ -21,7 +22,7 @@ export function sharedWorkloadOf(
   processors: number = usableProcessors(),
 ): Workload {
   if (hosts !== undefined && flags.generators !== undefined)
-    throw new Error("the hosts file lists the generators; leave out --generators");
+    throw new Stop("the hosts file lists the generators; leave out --generators");
   if (regions !== undefined) {
     // The demo's one client could be in only one region.
     const { length } = regions.names;
@@ -38,7 +39,7 @@ export function sharedWorkloadOf(
   if (workload.name === "demo" && flags.keys === undefined)
     return { ...workload, keys: wanted, generators: wanted, isOneClient: true };
   if (asked !== undefined && workload.keys < asked)
-    throw new Error(`each generator needs a key; use --keys ${asked} or more`);
+    throw new Stop(`each generator needs a key; use --keys ${asked} or more`);
   return workload.keys === 1 ? workload : { ...workload, generators: Math.min(wanted, workload.keys) };
 }
 

@@ -1,4 +1,5 @@
 /** Reads the nodes' settings from `--set` and the environment. Each is applied or refused before a run starts. */
+import { Stop } from "../../cli/stop.ts";
 import { nodeDefaults, renderNodeConfig } from "../../config/node-config.ts";
 import { type Environment, variableOf } from "../../config/settings/layers.ts";
 import { type NodeConfigFile, nodeKeys } from "../../config/settings/node-keys.ts";
@@ -15,7 +16,7 @@ const otherVariable = /^JUNO_(NODE|LISTEN|TLS|CLIENT|GATEWAY)_/;
 export function readNodeSettings(set: readonly string[], env: Environment): NodeSettings {
   const only = `a benchmark takes only the nodes' settings in ${tunedSections.join(", ")}`;
   const other = Object.keys(env).find((name) => otherVariable.test(name));
-  if (other !== undefined) throw new Error(`${other}: ${only}; unset this variable`);
+  if (other !== undefined) throw new Stop(`${other}: ${only}; unset this variable`);
   requireValid(env, {});
   const settings = new Map<string, readonly string[]>();
   const pairs = new Set<string>();
@@ -29,10 +30,10 @@ export function readNodeSettings(set: readonly string[], env: Environment): Node
   for (const one of set) {
     const [, key, text] = /^([^=]+)=(.+)$/s.exec(one) ?? [];
     if (key === undefined || text === undefined)
-      throw new Error(`--set ${one}: write KEY=VALUE, as in consensus.batchCommandsMax=128`);
+      throw new Stop(`--set ${one}: write KEY=VALUE, as in consensus.batchCommandsMax=128`);
     if (set.filter((given) => given.startsWith(`${key}=`)).length > 1)
-      throw new Error(`--set ${key} is given twice; list its values with commas`);
-    if (!tunedSections.some((name) => key.startsWith(`${name}.`))) throw new Error(`--set ${key}: ${only}`);
+      throw new Stop(`--set ${key} is given twice; list its values with commas`);
+    if (!tunedSections.some((name) => key.startsWith(`${name}.`))) throw new Stop(`--set ${key}: ${only}`);
     const values = [...new Set(text.split(pairs.has(key) ? /(?<=\])\s*,/ : ",").map((value) => value.trim()))];
     for (const value of values) requireValid({}, { [key]: value });
     settings.set(key, values);
@@ -49,5 +50,5 @@ function requireValid(env: Environment, overrides: Readonly<Record<string, strin
   const text = renderNodeConfig(nodeDefaults(0, "node0"));
   // Nodes report contradictions between settings when they start.
   const read = readSettings<NodeConfigFile>(nodeKeys, { file: "settings", text, env, overrides }, () => []);
-  if (!read.ok) throw new Error(read.reason);
+  if (!read.ok) throw new Stop(read.reason);
 }

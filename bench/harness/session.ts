@@ -6,6 +6,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { createProgress, type Progress } from "../../cli/progress.ts";
+import { Stop } from "../../cli/stop.ts";
 import { StillPending } from "../../client/job.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../config/node-config.ts";
@@ -97,7 +98,7 @@ export function runBenchmark<Flags extends CommonFlags>(
     const regions = regionsOf(flags);
     for (const warning of regions?.warnings ?? []) session.say(`Warning: ${warning}`);
     if (flags.hosts !== undefined && flags.fault !== undefined)
-      throw new Error("faulty members run on this machine only; leave out --fault or --hosts");
+      throw new Stop("faulty members run on this machine only; leave out --fault or --hosts");
     requireSharable(flags, session.settings);
     const other = otherRevisionOf(flags);
     const { processes } = flags;
@@ -128,7 +129,11 @@ export function runBenchmark<Flags extends CommonFlags>(
       await saveRun(destination, file, logs, destination.written.length === 0 ? session.say : () => undefined);
     };
     const measured = await measure(flags, { ...session, ...keeping, hosts, regions, saveSoFar }).catch(
-      (error: unknown) => soFar(session.signal.aborted ? stopReasonOf(session.signal, "interrupted") : reasonOf(error)),
+      (error: unknown) => {
+        const partial = soFar(session.signal.aborted ? stopReasonOf(session.signal, "interrupted") : reasonOf(error));
+        if (error instanceof Stop && partial.rows.length === 0) throw error;
+        return partial;
+      },
     );
     session.endBar();
     if (measured === undefined && benchmark.maySkip) return true;
@@ -184,9 +189,9 @@ function completeRun(
 function regionsOf({ regions, hosts }: Pick<SweepFlags, "hosts" | "regions">): Regions | undefined {
   if (regions === undefined) return undefined;
   if (hosts !== undefined)
-    throw new Error("the relays of --regions run on this machine only; leave out --regions or --hosts");
+    throw new Stop("the relays of --regions run on this machine only; leave out --regions or --hosts");
   const read = readRegionsFile(regions);
-  if (!read.ok) throw new Error(read.reason);
+  if (!read.ok) throw new Stop(read.reason);
   return read.value;
 }
 
@@ -247,7 +252,7 @@ export function requireWritable(folder: string): void {
   try {
     rmdirSync(mkdtempSync(join(existing, ".juno-")));
   } catch (error) {
-    throw new Error(`cannot write to ${folder} (${Object(error).code}); name another folder with --out`);
+    throw new Stop(`cannot write to ${folder} (${Object(error).code}); name another folder with --out`);
   }
 }
 
@@ -260,10 +265,10 @@ function nodeChoices(
   const settings: NodeSettings = nodes === "none" ? new Map() : readNodeSettings(flags.set ?? [], env);
   for (const [key, values] of settings)
     if (values.length > 1 && nodes !== "swept")
-      throw new Error(`--set ${key}: give one value; only flood, throughput and latency compare several`);
+      throw new Stop(`--set ${key}: give one value; only flood, throughput and latency compare several`);
   const named = engineNames.find((name) => name === settings.get("verifier.engine")?.[0]);
   if (named !== undefined && flags.engine !== undefined)
-    throw new Error("verifier.engine is set too; leave out --engine");
+    throw new Stop("verifier.engine is set too; leave out --engine");
   return {
     engine: flags.engine ?? named ?? nodeDefaults(0, "node0").verifier.engine,
     set: settingTexts(settings),
@@ -281,7 +286,10 @@ function givenFlags({ out: _, ...flags }: CommonFlags): string[] {
 /** Time between two progress lines without a terminal. */
 const logLineMs = 15_000;
 
-/** Runs `work` with a session. An error or Ctrl-C is printed and sets the exit code, and the result is false. */
+/**
+ * Runs `work` with a session. An error or Ctrl-C is printed and sets the exit code, and the result is false. A benchmark refuses its flags
+ * with a `Stop`, which has the exit code for wrong usage.
+ */
 export async function openSession(
   context: Context,
   verb: Verb,
@@ -326,7 +334,7 @@ export async function openSession(
       ? stopReasonOf(session.signal, "stopped; nothing was written")
       : reasonOf(error);
     endBar();
-    fail(context, exitCodes.failed, `${verb.name}: ${reason}`);
+    fail(context, error instanceof Stop ? error.code : exitCodes.failed, `${verb.name}: ${reason}`);
     return false;
   } finally {
     endBar();

@@ -1,4 +1,5 @@
 /** Decides whether the nodes of a benchmark can share processes. */
+import { Stop } from "../../cli/stop.ts";
 import { applicationsApart, oneThreadForAll } from "../../cluster/node/flaw-of-sharing.ts";
 import type { SweepFlags, WorkloadFlags } from "./flags.ts";
 import type { NodeSettings } from "./node-settings.ts";
@@ -9,7 +10,7 @@ export type SharingFlags = Pick<SweepFlags, "processes" | "hosts"> &
 /** Throws if a run with `--processes` could not be what it says. */
 export function requireSharable(flags: SharingFlags, settings: NodeSettings): void {
   const flaw = flags.processes === undefined ? undefined : flawOfSharedRun(flags, settings);
-  if (flaw !== undefined) throw new Error(`${flaw.reason}; leave out ${flaw.flag} or --processes`);
+  if (flaw !== undefined) throw new Stop(`${flaw.reason}; leave out ${flaw.flag} or --processes`);
 }
 
 /** The flag or setting that keeps the nodes of a run from sharing processes, if any. */

@@ -2,6 +2,7 @@
 
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
+import { Stop } from "../../cli/stop.ts";
 import { processCount, timeoutScaleIn } from "../../cluster/ops/launch/process-groups.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../config/layouts.ts";
@@ -93,16 +94,16 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
   variants = withSides(variants, flags.against);
   for (const { nodes, down = 0 } of variants)
     if (down > faultyMax(nodes))
-      throw new Error(
+      throw new Stop(
         `--down ${down}: a cluster of ${nodes} tolerates ${faultyMax(nodes)} stopped nodes; use --nodes ${3 * down + 1} or more`,
       );
   if (hosts && flags.delay !== undefined)
-    throw new Error("the relays of --delay run on this machine only; leave out --delay or --hosts");
+    throw new Stop("the relays of --delay run on this machine only; leave out --delay or --hosts");
   if (flags.regions !== undefined && flags.delay !== undefined)
-    throw new Error("the file of --regions gives all delays; leave out --delay or --regions");
+    throw new Stop("the file of --regions gives all delays; leave out --delay or --regions");
   const largest = Math.max(...variants.map(({ nodes }) => nodes));
   if (hosts && largest > hosts.nodesMax)
-    throw new Error(
+    throw new Stop(
       `${flags.hosts} lists too few nodes for a cluster of ${largest}; list more, or use --nodes ${hosts.nodesMax}`,
     );
   const { processes } = flags;
@@ -202,8 +203,11 @@ export type VariantCluster = SweptCluster &
 
 /** Throws for mistakes that every variant would run into. */
 export async function checkUse({ audit, workload }: Use): Promise<void> {
-  if (audit && workload.name === "balances") throw new Error("queries leave nothing in the log; leave out --audit");
-  if (workload.file !== undefined) await loadWorkload(workload);
+  if (audit && workload.name === "balances") throw new Stop("queries leave nothing in the log; leave out --audit");
+  if (workload.file === undefined) return;
+  await loadWorkload(workload).catch((error: Error) => {
+    throw new Stop(error.message);
+  });
 }
 
 /** Starts a variant's cluster, and prepares its ledger. */

@@ -7,6 +7,7 @@
 
 import { totalmem } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Stop } from "../../cli/stop.ts";
 import { openFilesLimit } from "../../config/open-files.ts";
 import { pairOf } from "../sides/ratio-interval.ts";
 import { withoutSide } from "../sides/turn.ts";
@@ -154,6 +155,8 @@ export async function inTurns<Item extends Named>(
         await measure(item, run);
       } catch (error) {
         session.signal.throwIfAborted();
+        // The flags are wrong, and nothing was measured yet.
+        if (error instanceof Stop && run === 1 && item === items[0]) throw error;
         const reason = `${item.name && `${item.name}: `}${reasonOf(error)}`;
         session.journal.errors.push(reason);
         left.delete(item);

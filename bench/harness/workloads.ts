@@ -8,6 +8,7 @@
 
 import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
+import { Stop } from "../../cli/stop.ts";
 import type { JunoClient } from "../../client/client.ts";
 import { floodCommand } from "../../client/flood.ts";
 import { ledgerOf } from "../../client/ledger.ts";
@@ -97,10 +98,10 @@ export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & 
   const base = flags.quick ? quick : standard;
   const { application } = flags;
   if (application !== undefined && !name.includes("."))
-    throw new Error("an application has commands of its own; give them with --workload FILE.mjs");
+    throw new Stop("an application has commands of its own; give them with --workload FILE.mjs");
   if (!workloadNames.some((known) => known === name)) {
     const file = name === "payload" ? payloadFile : resolve(name);
-    if (!existsSync(file)) throw new Error(`${file}: no such file; correct --workload`);
+    if (!existsSync(file)) throw new Stop(`${file}: no such file; correct --workload`);
     return {
       name: basename(name),
       file,
@@ -110,13 +111,13 @@ export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & 
     };
   }
   if (flags.payload !== undefined)
-    throw new Error(`the commands of ${name} have a fixed size; leave out --workload or --payload`);
+    throw new Stop(`the commands of ${name} have a fixed size; leave out --workload or --payload`);
   if (name === "demo") {
-    if (flags.accounts !== undefined) throw new Error("the demo has two accounts; leave out --accounts");
+    if (flags.accounts !== undefined) throw new Stop("the demo has two accounts; leave out --accounts");
     return { name, keys: flags.keys ?? 1, accounts: demoAccounts };
   }
   const { accounts = Math.max(base.accounts, flags.keys ?? 0), keys = Math.min(base.keys, accounts) } = flags;
-  if (accounts < keys) throw new Error(`each key needs an account; use --accounts ${keys} or more`);
+  if (accounts < keys) throw new Stop(`each key needs an account; use --accounts ${keys} or more`);
   return { name, keys, accounts };
 }
 

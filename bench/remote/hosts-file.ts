@@ -1,6 +1,8 @@
 /** Reads the file of `--hosts` (docs/benchmarking.md). */
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
+import { Stop } from "../../cli/stop.ts";
+import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { expandHome } from "../../config/settings/home-path.ts";
 import { parseToml } from "../../config/settings/read-settings.ts";
@@ -41,12 +43,20 @@ const schema = z.strictObject({
 
 /** Throws with a line for each mistake. */
 export function readHostsFile(file: string): HostsFile {
-  const table = parseToml({ file, text: readTextFile(file) });
-  if (!table.ok) throw new Error(table.reason);
+  const table = parseToml({ file, text: textOf(file) });
+  if (!table.ok) throw new Stop(table.reason);
   const { data, error } = schema.safeParse(table.value);
   if (error === undefined)
     return { ...data, sshConfig: data.sshConfig && resolve(dirname(file), expandHome(data.sshConfig)) };
   const placeOf = (path: readonly PropertyKey[]): string =>
     path.map((part) => (typeof part === "number" ? `number ${part + 1}: ` : `${String(part)}: `)).join("");
-  throw new Error(error.issues.map(({ path, message }) => `${file}: ${placeOf(path)}${message}`).join("\n"));
+  throw new Stop(error.issues.map(({ path, message }) => `${file}: ${placeOf(path)}${message}`).join("\n"));
+}
+
+function textOf(file: string): string {
+  try {
+    return readTextFile(file);
+  } catch (error) {
+    throw new Stop(unreadable(error, file, "correct --hosts"));
+  }
 }

@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "smol-toml";
+import { Stop } from "../../cli/stop.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { nodeKeys } from "../../config/settings/node-keys.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
@@ -28,11 +29,11 @@ export const packageNote =
 function requireCheckout(checkout: string): void {
   const lacks = ["client/client.ts", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
   if (lacks !== undefined)
-    throw new Error(
+    throw new Stop(
       `${checkout} is not a checkout of Juno to compare with: it has no ${lacks}. Make one with git worktree add --detach FOLDER COMMIT`,
     );
   if (!existsSync(join(checkout, "node_modules")))
-    throw new Error(`${checkout} has no packages: run npm ci there first`);
+    throw new Stop(`${checkout} has no packages: run npm ci there first`);
 }
 
 /** Undefined without `--against`. Throws unless that checkout can run the nodes of this sweep. */
@@ -43,11 +44,11 @@ export function otherRevisionOf({
   otherClient,
   generators = 1,
 }: Pick<SweepFlags, "against" | "generators" | "otherClient" | "hosts" | "processes">): Revision | undefined {
-  if (otherClient && against === undefined) throw new Error("--other-client needs --against CHECKOUT");
+  if (otherClient && against === undefined) throw new Stop("--other-client needs --against CHECKOUT");
   if (against === undefined) return undefined;
-  if (hosts !== undefined) throw new Error("hosts get only this checkout's code; leave out --against or --hosts");
+  if (hosts !== undefined) throw new Stop("hosts get only this checkout's code; leave out --against or --hosts");
   if (otherClient && generators > 1)
-    throw new Error("further generators load only this checkout's client; leave out --generators or --other-client");
+    throw new Stop("further generators load only this checkout's client; leave out --generators or --other-client");
   const checkout = resolve(against);
   requireCheckout(checkout);
   // Unlike --version, a verb's help loads the packages.
@@ -56,7 +57,7 @@ export function otherRevisionOf({
   });
   if (status !== 0) {
     const reason = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr.trim().split("\n")[0];
-    throw new Error(`juno does not start in ${checkout} (${reason}). If packages are missing, run npm ci there`);
+    throw new Stop(`juno does not start in ${checkout} (${reason}). If packages are missing, run npm ci there`);
   }
   requireVersion(checkout, processes === undefined ? "--against" : "--processes");
   return revisionOf(checkout);
@@ -65,7 +66,7 @@ export function otherRevisionOf({
 function requireVersion(checkout: string, flag: keyof typeof oldestVersions): void {
   const version = String(JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")).version);
   if (version.localeCompare(oldestVersions[flag], "en", { numeric: true }) < 0)
-    throw new Error(`${checkout} has version ${version}, but ${flag} needs ${oldestVersions[flag]} or newer`);
+    throw new Stop(`${checkout} has version ${version}, but ${flag} needs ${oldestVersions[flag]} or newer`);
 }
 
 /** The newest rules that both this program and the other checkout know. */

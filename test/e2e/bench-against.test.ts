@@ -69,7 +69,7 @@ withGit("a comparison that cannot work is refused before anything starts (needs 
   const folders = benchFolders(t);
   const refuses = async (reason: RegExp, ...flags: string[]): Promise<void> => {
     const { code, stderr } = await runBenchHere(folders, ["flood", "--out", folders.out, "--against", ...flags]);
-    t.is(code, 1);
+    t.is(code, 2);
     t.regex(stderr, reason);
     t.is(stderr.trim().split("\n").length, 1, stderr);
   };

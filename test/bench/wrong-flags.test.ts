@@ -1,0 +1,58 @@
+/** Benchmarks refuse wrong flags with exit code 2, as docs/reference/cli.md promises, and write nothing. */
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { availableProcessors } from "../../config/available-processors.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "juno-wrong-flags-"));
+const files = { "empty.mjs": "", "load.mjs": 'export const next = () => "a";', "wrong.toml": "a = 1" };
+for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+test.after.always(() => rmSync(folder, { recursive: true }));
+
+/** `@` stands for the folder. */
+const refusals: Readonly<Record<string, RegExp>> = {
+  "latency --workload demo --payload 0,4096": /leave out --workload or --payload/,
+  "latency --workload balances --via keyed": /use --via gateway/,
+  "latency --via gateway --audit": /use --via library/,
+  "flood --workload demo --accounts 5": /leave out --accounts/,
+  "flood --keys 8 --accounts 4": /use --accounts 8/,
+  "flood --keys 2 --generators 3": /use --keys 3/,
+  "flood --workload @missing.mjs": /no such file/,
+  "flood --workload @empty.mjs": /must export a function next/,
+  "flood --application @load.mjs": /--workload FILE/,
+  "flood --workload balances --audit": /leave out --audit/,
+  "flood --down 2": /use --nodes 7/,
+  "flood --set nonsense": /write KEY=VALUE/,
+  "flood --set verifier.threads=many": /must be a whole number/,
+  "flood --set verifier.engine=noble --engine simd": /leave out --engine/,
+  "flood --processes 1 --set threads.layout=spread": /or --processes/,
+  "flood --hosts @missing.toml": /missing\.toml: there is no such file or folder; correct --hosts/,
+  "flood --hosts @wrong.toml": /list at least one/,
+  "flood --regions @missing.toml": /correct --regions/,
+  "flood --regions @wrong.toml --hosts @wrong.toml": /leave out --regions or --hosts/,
+  "flood --other-client": /needs --against/,
+  "flood --against @": /is not a checkout/,
+  "flood --fault kill --hosts @wrong.toml": /leave out --fault or --hosts/,
+  "flood --fault kill --quiet-client": /leave out --quiet-client/,
+  "flood --fault kill --commands 5": /use --seconds instead/,
+  "flood --fault kill --down 1": /leave out --down/,
+  "flood --fault kill --workload balances": /needs a workload that has commands/,
+  "flood --out @load.mjs/out": /cannot write to/,
+  "flood --no-such-flag": /--no-such-flag/,
+  "throughput --threads 2 --set verifier.threads=3": /leave out verifier\.threads=3/,
+  "recovery --nodes 3": /use --nodes 4 or more/,
+  "recovery --set consensus.batchCommandsMax=1,2": /give one value/,
+  [`cores --cores ${availableProcessors() + 1}`]: /--cores/,
+  "all --only flood,latency --set nonsense": /write KEY=VALUE/,
+};
+
+for (const [line, reason] of Object.entries(refusals))
+  test.serial(`bench ${line}`, async (t) => {
+    const words = (line.includes("--out") ? line : `${line} --out @out`).split(" ");
+    const { code, stderr } = await runJunoHere(["bench", ...words.map((word) => word.replace("@", `${folder}/`))]);
+    t.regex(stderr, reason);
+    t.is(code, 2);
+    t.deepEqual(readdirSync(folder), Object.keys(files));
+  });
