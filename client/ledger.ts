@@ -33,6 +33,7 @@ import { encodeContractCommand, type SignedCommand } from "../state-machine/cont
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
+import { adviceOnAnswer } from "../state-machine/query-advice.ts";
 import type { CallCommand } from "../state-machine/typed-call.ts";
 import { type TypedOutcome, typedAnswer } from "../state-machine/typed-outcome.ts";
 import type { Checked } from "../wire/types.ts";
@@ -200,7 +201,7 @@ export function ledgerOf(client: JunoClient): Ledger {
         ? queryWithReceipt(client, question, asking)
         : client.query(question, asking));
       const { ok, text } = showOutcome(outcome);
-      return warned({ ...answer, ok, text, ...typedAnswer({ ok, text }) }, warnings);
+      return warned({ ...answer, ok, text, ...typedAnswer({ ok, text }) }, [...warnings, ...adviceOnAnswer(text)]);
     },
     principal: () => {
       const principal = ownPrincipal(client);

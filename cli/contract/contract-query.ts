@@ -7,6 +7,7 @@ import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/replica/state-at.ts";
 import { loadNamedVersions } from "../../config/files/application-file.ts";
 import { namesUsedIn, resolveNames, warningsOfNames } from "../../hopper/json/member-names.ts";
+import { adviceOnAnswer } from "../../state-machine/query-advice.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -74,7 +75,7 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
     const items = [{ index, ok, text, validators, ...typedAnswer({ ok, text }) }];
     context.process.stdout.write(renderItems(flags.output, items, () => `${shownText(text)}\n${place}`));
     if (flags.receipt !== undefined) saveReceipt(context, flags.receipt, receipt);
-    if (!ok) context.process.exitCode = exitCodes.failed;
+    if (!ok) reportRefusal(context, text);
   });
 }
 
@@ -108,5 +109,11 @@ async function askLedger(
       () => `${shownText(text)}\n  at index ${index}`,
     ),
   );
-  if (!ok) context.process.exitCode = exitCodes.failed;
+  if (!ok) reportRefusal(context, text);
+}
+
+/** The answer itself is printed already. */
+function reportRefusal({ process }: Context, text: string): void {
+  for (const advice of adviceOnAnswer(text)) process.stderr.write(`hint: ${advice}\n`);
+  process.exitCode = exitCodes.failed;
 }

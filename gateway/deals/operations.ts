@@ -8,6 +8,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import { oldAnswerWarning } from "../../sdk/old-answers.ts";
 import type { DealErasure, DealPage, DealRestoration, DealState, DealStepPage, QueryResult } from "../../sdk/types.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
+import { adviceOnAnswer } from "../../state-machine/query-advice.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { lagMs, pageBytesMax } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
@@ -99,7 +100,7 @@ export async function queryDeal(
   const { contracts, module } = machine.value;
   const { index } = (view.warning && host.store.deal(id)) || view.value;
   const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
-  const warning = view.warning ?? (doubt && oldAnswerWarning(doubt));
+  const warning = view.warning ?? (doubt && oldAnswerWarning(doubt)) ?? adviceOnAnswer(text)[0];
   return { ...view, warning, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 

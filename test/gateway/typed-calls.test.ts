@@ -97,3 +97,28 @@ test.serial("a workload returns its calls", async (t) => {
   t.is(code, 0, stderr);
   t.like(await client.query("scores", "get scores[@client0, 7] < 9"), { ok: true, value: true });
 });
+
+test.serial("a query that calls a command keeps its signed text, and each interface advises a proc", async (t) => {
+  const source = "module reading\ncommand seven () = 7\nproc eight () -> Nat = 8\n";
+  await client.send(encodeContractCommand({ kind: "publish", path: "reading", source }));
+  const text = "Error: the query does not check at 1:1: `seven` is a command, and those are called from outside only";
+  for (const ledger of [client, openLedger(gateway.url)]) {
+    for (const receipt of [false, true]) {
+      const answer = await ledger.query("reading", "seven()", { receipt });
+      t.like(answer, { ok: false, text });
+      t.regex(answer.warnings?.join() ?? "", /into a `proc`/);
+    }
+    t.like(await ledger.query("reading", "eight()"), { ok: true, value: "8", warnings: undefined });
+  }
+  const { code, stdout, stderr } = await runJunoHere([
+    "contract",
+    "query",
+    "reading",
+    "seven()",
+    "--config",
+    at("client2/config.toml"),
+  ]);
+  t.is(code, 1);
+  t.true(stdout.startsWith(`${text}\n`), stdout);
+  t.regex(stderr, /^hint: .* into a `proc`/m);
+});

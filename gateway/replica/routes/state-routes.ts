@@ -15,6 +15,7 @@ import { demoPath } from "../../../state-machine/demo/front.ts";
 import { demoRefusal } from "../../../state-machine/demo-access.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
 import { uncheckedText } from "../../../state-machine/query.ts";
+import { adviceOnAnswer } from "../../../state-machine/query-advice.ts";
 import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../../wire/limits.ts";
 import type { ClientId } from "../../../wire/types.ts";
@@ -278,7 +279,7 @@ async function answerQuery(
       if (outcome === undefined && signal.aborted) return behind(replica.progress());
       return outcome === undefined
         ? problem("malformed", "this query takes too long to check here; with ?receipt=1 the validators answer it")
-        : answerWith(replica.state.appliedIndex(), outcome, more);
+        : answerWith(replica.state.appliedIndex(), outcome, more, warnings);
     });
   if (query.receipt === 0) return fromReplica();
   const options = {
@@ -286,11 +287,13 @@ async function answerQuery(
     signal: AbortSignal.timeout(atLeastMs * replica.timeoutScale),
   };
   return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
-    ({ index, outcome, receipt, noReceipt }) => answerWith(index, showOutcome(outcome), { receipt, noReceipt }),
+    ({ index, outcome, receipt, noReceipt }) =>
+      answerWith(index, showOutcome(outcome), { receipt, noReceipt }, warnings),
     (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer from the validators: ${error}` }),
   );
 }
 
-function answerWith(index: number, { ok, text }: Outcome, more: object): Answer {
+function answerWith(index: number, { ok, text }: Outcome, more: object, warnings: string[]): Answer {
+  warnings.push(...adviceOnAnswer(text));
   return json({ index, ok, text, ...typedAnswer({ ok, text }), ...more });
 }
