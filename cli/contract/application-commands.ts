@@ -85,7 +85,7 @@ export const typesCommand: Command<Context> = buildCommand<HopperTypesFlags, [st
   docs: {
     brief: "Print a module's interface and its types for TypeScript",
     customUsage: [
-      { input: "invoice.hop > invoice.ts", brief: "for ledger.contract(invoice), and invoiceCall(command, args)" },
+      { input: "invoice.hop > invoice.mts", brief: "for ledger.contract(invoice), and invoiceCall(command, args)" },
     ],
   },
 });

@@ -1,6 +1,6 @@
 /** The package as people install it: packed, and unpacked into an empty folder with the packages that it depends on, and no others. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -17,6 +17,8 @@ export type InstalledPackage = {
 
 export function installPackage(): InstalledPackage {
   const folder = mkdtempSync(join(tmpdir(), "juno-package-"));
+  // As the pages say. It writes "type": "commonjs", under which .js and .ts files are no ES modules.
+  execFileSync("npm", ["init", "--yes"], { cwd: folder, stdio: "ignore" });
   const copy = join(folder, "checkout");
   copyCheckout(copy);
   const run = (command: string, args: readonly string[]) =>
@@ -29,7 +31,6 @@ export function installPackage(): InstalledPackage {
   run("tar", ["-xzf", join(folder, packed), "-C", own, "--strip-components=1"]);
   rmSync(copy, { recursive: true });
   for (const name of dependencies()) linkPackage(folder, name);
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   return { folder, own, remove: () => rmSync(folder, { recursive: true, force: true }) };
 }
 

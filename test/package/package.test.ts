@@ -51,6 +51,9 @@ const section = (heading: string, language = "console") =>
 const answers = (url: string) =>
   eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined);
 
+/** `bench cluster` refuses settings for nodes, since it cannot apply them. */
+const envWithoutSettings = () => Object.fromEntries(Object.entries(env).filter(([name]) => !(name in mostlyIdle)));
+
 async function clusterIsUp() {
   env.GATEWAY = await eventually("the gateway's address", async () =>
     existsSync(config) ? /^listen = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] : undefined,
@@ -222,8 +225,7 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
 
 // After the console's tour, which expects the shop's entries and modules alone.
 test.serial("measures the running cluster once it may, and draws once the packages for that are there", async (t) => {
-  // This verb refuses settings for nodes, since it cannot apply them.
-  const plain = Object.fromEntries(Object.entries(env).filter(([name]) => !(name in mostlyIdle)));
+  const plain = envWithoutSettings();
   const juno = (...args: string[]) =>
     execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env: plain });
   const line = ["cluster", "juno-data/client1/config.toml", "--quick", "--accounts", "10", "--commands", "20"];
@@ -232,6 +234,7 @@ test.serial("measures the running cluster once it may, and draws once the packag
   const { stdout, stderr } = await juno(...line, "--yes", "--out", "figures");
   t.regex(stdout, /^rate, money, sending singles +[\d,.]+ /m);
   const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*?)(?: --prefix .*)?$/m.exec(stderr) ?? [];
+  t.true(readFileSync(join(own, "docs/benchmarking.md"), "utf8").includes(`\`npm install ${packages}\``));
   t.false(existsSync(join(reader.folder, "figures/cluster.svg")));
   for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
   await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
@@ -239,6 +242,36 @@ test.serial("measures the running cluster once it may, and draws once the packag
   const smallbank = ["--workload", join(own, "examples/workload/smallbank.mjs"), "--out", "figures"];
   await juno(..."throughput --quick -n 1 --processes auto --accounts 10 --keys 2 --runs 1".split(" "), ...smallbank);
   t.regex(readFileSync(join(reader.folder, "figures/throughput.svg"), "utf8"), /successful commands/);
+});
+
+test.serial("makes typed calls as the page says, next to the package.json of `npm init --yes`", async (t) => {
+  t.is(JSON.parse(readFileSync(join(folder, "package.json"), "utf8")).type, "commonjs");
+  const page = join(own, "docs/clients/javascript.md");
+  const [, generate = "", types = ""] = /`(juno hopper types \S+ > (\S+))`/.exec(readFileSync(page, "utf8")) ?? [];
+  const author = { ...reader, folder };
+  writeFileSync(join(folder, "scores.hop"), readFileSync(join(own, "examples/workload/scores.hop")));
+  await run(author, `npx ${generate}`);
+  await run(author, "npx juno contract publish scores.hop --dir shop/juno-data");
+  const programs = {
+    "library.mts": `import { connect } from "juno-bft";
+await using ledger = await connect("shop/juno-data/client1/config.toml");
+${blocksOf(page, "ts", "Contracts").join("")}`,
+    "http.mts": `import { openLedger } from "juno-bft/http";
+import { scores, scoresCall } from "./${types}";
+const ledger = openLedger(process.env.GATEWAY ?? "");
+const args = { player: await ledger.principal(), game: 1n, points: 20n };
+await ledger.send(scoresCall("report", args));
+await ledger.contract(scores).call.report(args);`,
+    "load.mts": `import type { Workload } from "juno-bft";
+import { scoresCall } from "./${types}";
+export const next: Workload["next"] = ({ key, principals }) =>
+  scoresCall("report", { player: principals[key] ?? "", game: 1n, points: 1n });`,
+  };
+  for (const [name, text] of Object.entries(programs)) writeFileSync(join(folder, name), text);
+  for (const name of ["library.mts", "http.mts"]) await run(author, `node ${name}`);
+  const bench = "bench cluster shop/juno-data/client1/config.toml --workload load.mts --yes --quick --commands 16";
+  t.regex(await run({ ...author, env: envWithoutSettings() }, `npx juno ${bench}`), /^rate, /m);
+  t.is(await typeErrorsIn(Object.keys(programs).map((name) => join(folder, name))), "");
 });
 
 test.serial("walks through a private deal", async (t) => {
@@ -253,10 +286,15 @@ test.serial("walks through a private deal", async (t) => {
     "east.toml": "toml",
     "supply.hop": "hopper",
     "fund.mjs": "js",
-    "sell.ts": "ts",
+    "sell.mts": "ts",
   }))
     writeFileSync(join(reader.folder, file), withPorts(blocksOf(page, language).join("")));
   const trader: Reader = { ...reader, running: [], adapt: (command) => reader.adapt(withPorts(command)) };
+  // The page needs only the project of `npm init`, and the shop's folder would make each file an ES module.
+  const manifest = join(reader.folder, "package.json");
+  const ofShop = readFileSync(manifest);
+  writeFileSync(manifest, readFileSync(join(folder, "package.json")));
+  t.teardown(() => writeFileSync(manifest, ofShop));
   t.teardown(async () => void (await stopAll(trader)));
   // The shop's cluster has std/money already.
   const headings = ["Two gateways", "A deal", "Disclosure", "Erasure", "From a program"];
@@ -275,9 +313,12 @@ test.serial("walks through a private deal", async (t) => {
   await follow(t, trader, [rest]);
   t.is(readFileSync(join(reader.folder, "shown/1.1-terms.txt"), "utf8"), "Delivery within ten days.\n");
   t.is(readFileSync(join(reader.folder, "received.txt"), "utf8"), "Delivery within ten days.\n");
-  const right = readFileSync(join(reader.folder, "sell.ts"), "utf8");
-  writeFileSync(join(reader.folder, "wrong.ts"), right.replace("price:", "prize:"));
-  t.regex(await typeErrorsIn(["sell.ts", "wrong.ts"]), /^wrong.ts.*\n( .*\n)* .*'price'.*\n$|^wrong.ts.*'price'.*\n$/);
+  const right = readFileSync(join(reader.folder, "sell.mts"), "utf8");
+  writeFileSync(join(reader.folder, "wrong.mts"), right.replace("price:", "prize:"));
+  t.regex(
+    await typeErrorsIn(["sell.mts", "wrong.mts"]),
+    /^wrong.mts.*\n( .*\n)* .*'price'.*\n$|^wrong.mts.*'price'.*\n$/,
+  );
 });
 
 withBrowser("lists that deal with its steps in the console", async (t) => {

@@ -25,7 +25,7 @@ example(
   /\+ .*alice.*5/,
 );
 example("juno hopper cost coin.hop", /transfer +\d+/);
-example("juno hopper types invoice.hop > invoice.ts", /export const invoice\b/, { effect: "cat invoice.ts" });
+example("juno hopper types invoice.hop > invoice.mts", /export const invoice\b/, { effect: "cat invoice.mts" });
 example("juno hopper repl coin.hop", /\b42\b/, { input: "6 * 7\n" });
 example("juno hopper repl coin.hop < lines.txt", /"main"/);
 
