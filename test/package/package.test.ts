@@ -252,13 +252,16 @@ test.serial("makes typed calls as the page says, next to the package.json of `np
   writeFileSync(join(folder, "scores.hop"), readFileSync(join(own, "examples/workload/scores.hop")));
   await run(author, `npx ${generate}`);
   await run(author, "npx juno contract publish scores.hop --dir shop/juno-data");
+  // The test with nginx gives the gateway a token.
+  const tokenFile = join(config, "../token");
+  const access = existsSync(tokenFile) ? { token: readFileSync(tokenFile, "utf8").trim() } : {};
   const programs = {
     "library.mts": `import { connect } from "juno-bft";
 await using ledger = await connect("shop/juno-data/client1/config.toml");
 ${blocksOf(page, "ts", "Contracts").join("")}`,
     "http.mts": `import { openLedger } from "juno-bft/http";
 import { scores, scoresCall } from "./${types}";
-const ledger = openLedger(process.env.GATEWAY ?? "");
+const ledger = openLedger(process.env.GATEWAY ?? "", ${JSON.stringify(access)});
 const args = { player: await ledger.principal(), game: 1n, points: 20n };
 await ledger.send(scoresCall("report", args));
 await ledger.contract(scores).call.report(args);`,
