@@ -73,16 +73,19 @@ export const exportRoutes: RouteMap<Context> = buildRouteMap<"systemd" | "contai
           ...imageFlags,
           tls: {
             kind: "boolean",
-            brief: "Give --no-tls to accept that Juno does not encrypt links between pods",
+            brief:
+              "Encrypt the links between pods, which is the default; a cluster that has run without TLS needs --tls or --no-tls",
             optional: true,
           },
         },
       },
       docs: {
         brief: "Write manifests that run the cluster on Kubernetes",
+        fullDescription:
+          "Writes manifests that run the cluster on Kubernetes.\nUnless you give --no-tls, it first gives TLS to the members in --dir that lack it, and adds each pod's name to its node's certificate.",
         customUsage: [
           {
-            input: "--no-tls --out deploy --image registry.example/juno",
+            input: "--out deploy --image registry.example/juno",
             brief: "then: kubectl apply --server-side -k deploy",
           },
         ],

@@ -6,8 +6,8 @@ import { composeFile, outermost } from "../../cluster/ops/export/compose.ts";
 import { composeServices } from "../../cluster/ops/export/compose-services.ts";
 import { dockerfile, dockerIgnore, isLocalImage } from "../../cluster/ops/export/container.ts";
 import { type Manifests, manifestFiles, manifests } from "../../cluster/ops/export/kubernetes.ts";
-import { kubernetesReadme, kubernetesSteps } from "../../cluster/ops/export/kubernetes-steps.ts";
-import { podFiles } from "../../cluster/ops/export/pod-files.ts";
+import { kubernetesReadme, kubernetesSteps, mayRunPlain } from "../../cluster/ops/export/kubernetes-steps.ts";
+import { type PodFiles, podFiles } from "../../cluster/ops/export/pod-files.ts";
 import { presentMembers } from "../../cluster/ops/export/present-members.ts";
 import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../cluster/ops/export/systemd.ts";
 import { type ExportedFile, writeFiles } from "../../cluster/ops/export/write-files.ts";
@@ -36,7 +36,7 @@ export async function exportSystemd(this: Context, flags: SystemdFlags): Promise
       exitCodes.usage,
       "the units name this machine's paths; run this on the Linux machine that will use them",
     );
-  write(this, flags, (layout) => systemdFiles(layout, flags));
+  await write(this, flags, (layout) => systemdFiles(layout, flags));
 }
 
 /** The image is the same for every cluster, so no cluster has to exist. */
@@ -45,7 +45,7 @@ export async function exportContainer(this: Context, { out, image }: ImageFlags)
 }
 
 export async function exportCompose(this: Context, flags: ImageFlags): Promise<void> {
-  write(this, flags, (layout) => {
+  await write(this, flags, (layout) => {
     const services = composeServices(layout);
     if (!services.ok) return services;
     if (process.platform === "win32")
@@ -62,25 +62,56 @@ export async function exportCompose(this: Context, flags: ImageFlags): Promise<v
 export type KubernetesFlags = ImageFlags & { readonly tls?: boolean };
 
 export async function exportKubernetes(this: Context, flags: KubernetesFlags): Promise<void> {
-  write(this, flags, (layout) => {
-    if (flags.tls !== false)
-      return {
-        ok: false,
-        reason: "Juno cannot encrypt the links between pods; use a pod network that does, and add --no-tls",
-      };
-    const pods = podFiles(layout);
+  await write(this, flags, async (layout) => {
+    const { dir, out, image, tls } = flags;
+    // Its refusals come before any change to the cluster's folder.
+    const present = podFiles(layout);
+    if (!present.ok) return present;
+    const isSwitch = tls !== false && mayRunPlain(out, present.value);
+    if (isSwitch && tls === undefined) return { ok: false, reason: keepOrSwitch };
+    const pods = tls === false ? plainPods(present.value) : await encryptedPods(this, layout, present);
     if (!pods.ok) return pods;
-    const files = kubernetesFiles(manifests(pods.value, flags.image));
-    const { dir, out, image } = flags;
-    const next = [...imageSteps(out, image), shareStep(image), ...kubernetesSteps(dir, out, pods.value)];
+    const files = kubernetesFiles(manifests(pods.value, image));
+    const next = [...imageSteps(out, image), shareStep(image), ...kubernetesSteps(dir, out, pods.value, isSwitch)];
     return { ok: true, value: { files, next } };
   });
 }
 
-function write(context: Context, { dir, out }: Folders, make: (layout: ClusterLayout) => Checked<Exported>): void {
+const keepOrSwitch =
+  "this cluster has run or was exported without TLS; add --no-tls to keep its plain links, or --tls to encrypt them, for which all pods restart at once and every client needs new files";
+
+/** Members in the folder that have TLS could not reach pods without it. */
+function plainPods(pods: PodFiles): Checked<PodFiles> {
+  const encrypted = pods.members.find(({ tls }) => tls !== undefined);
+  if (encrypted === undefined) return { ok: true, value: pods };
+  return { ok: false, reason: `${encrypted.config}: has a section [tls], so the pods use TLS too; leave out --no-tls` };
+}
+
+/** Reads the folder again only after a change, since that may run each member's `passphraseCommand`. */
+async function encryptedPods(
+  { process: { stderr } }: Context,
+  layout: ClusterLayout,
+  before: Checked<PodFiles>,
+): Promise<Checked<PodFiles>> {
+  const { certifyPods, encryptLinks } = await import("../../cluster/ops/export/pod-tls.ts");
+  const encrypted = await encryptLinks(layout.dir);
+  if (!encrypted.ok) return encrypted;
+  for (const line of encrypted.value) stderr.write(`${line}\n`);
+  const pods = encrypted.value.length === 0 ? before : podFiles(layout);
+  const certified = pods.ok ? certifyPods(layout.dir, pods.value.members) : pods;
+  if (!certified.ok) return certified;
+  for (const line of certified.value) stderr.write(`${line}\n`);
+  return certified.value.length === 0 ? pods : podFiles(layout);
+}
+
+async function write(
+  context: Context,
+  { dir, out }: Folders,
+  make: (layout: ClusterLayout) => Checked<Exported> | Promise<Checked<Exported>>,
+): Promise<void> {
   const layout = findCluster(dir);
   const present = layout.ok ? withoutRemoved(layout.value) : layout;
-  const exported = present.ok ? make(present.value) : present;
+  const exported = present.ok ? await make(present.value) : present;
   if (exported.ok) finish(context, out, exported.value, true);
   else fail(context, exitCodes.usage, exported.reason);
 }

@@ -1,13 +1,10 @@
 /** `juno keys certify`: signs or renews TLS certificates with the cluster's authority. Their private keys stay where they are. */
-import { writeFileSync } from "node:fs";
-import { certificatesIn } from "../../cluster/tls/expiry.ts";
-import { type Authority, issueCertificate, subjectOf } from "../../cluster/tls/issue-certificate.ts";
+import { certifyFile } from "../../cluster/tls/certify-file.ts";
+import type { Authority } from "../../cluster/tls/issue-certificate.ts";
 import { certificateDays } from "../../cluster/tls/limits.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readMemberFolders } from "../../config/files/member-folders.ts";
-import { readTextFile } from "../../config/files/text-file.ts";
-import { renameFileSync } from "../../ledger/rename-file.ts";
 import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { plural } from "../../wire/plural.ts";
 import { type Context, fail } from "../context.ts";
@@ -40,13 +37,7 @@ export async function keysCertify(this: Context, flags: CertifyFlags, ...files: 
 }
 
 function certify(authority: Authority, file: string, { days = certificateDays, hosts }: CertifyFlags): string {
-  const text = readTextFile(file);
-  const [old] = certificatesIn(text);
-  if (old === undefined || old.ca || text.includes("PRIVATE KEY"))
-    throw new Error("must contain one member's certificate and nothing else");
-  const subject = { ...subjectOf(old), ...(hosts === undefined ? {} : { hosts }) };
-  writeFileSync(`${file}.next`, issueCertificate(authority, subject, days));
-  renameFileSync(`${file}.next`, file);
+  const subject = certifyFile(authority, file, days, hosts);
   const names = [subject.name, ...subject.hosts].map((name) => JSON.stringify(name));
   return `valid for ${plural(days, "day")}, for ${names.join(", ")}`;
 }

@@ -15,14 +15,10 @@ test("juno export writes files for each program, and says what comes next", asyn
   for (const [kind, names] of Object.entries(own)) {
     const out = join(temporaryFolder(t), "deploy");
     const words = ["export", kind, "--dir", dir, "--out", out];
-    if (kind === "k8s") {
-      t.regex((await runJunoHere(words)).stderr, /cannot encrypt the links between pods/);
-      words.push("--no-tls");
-    }
     const { code, stdout, stderr } = await runJunoHere(words);
     t.is(code, 0, stderr);
     for (const name of [...names, "alerts.yml"]) t.true(stdout.includes(name) && existsSync(join(out, name)), name);
-    t.regex(stderr, /^Next:\n/);
+    t.regex(stderr, kind === "k8s" ? /^Turned on TLS.*\nNext:\n/s : /^Next:\n/);
     if (kind !== "k8s") continue;
     const secrets = join(out, "juno-secrets.json");
     t.is(statSync(secrets).mode & 0o777, 0o600);

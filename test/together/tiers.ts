@@ -95,7 +95,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "cli/repl",
       "cluster/{outage,prometheus}",
       "cluster/files/key-file",
-      "cluster/ops/export/{compose,kubernetes,systemd}",
+      "cluster/ops/export/{compose,kubernetes,running-pods,systemd}",
       "cluster/ops/launch/launcher",
       "e2e/{authority,configuration,demo,founding,members,new-cluster,protected-keys,recovery,up}",
       "monitoring/*",

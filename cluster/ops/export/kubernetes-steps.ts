@@ -14,20 +14,34 @@ import type { ExportedFile } from "./write-files.ts";
  */
 const apply = "kubectl apply --server-side --force-conflicts";
 
+/** A node with TLS and one without it cannot connect, so a restart of one after the other would only make the pause longer. */
+const restartAll = "kubectl delete pod -l app.kubernetes.io/name=juno";
+
 /** The procedures for a running cluster. It is not named README.md, since `--out` may be a folder that has one. */
 export function kubernetesReadme(): ExportedFile {
   const name = "juno-README.md";
   return { name, text: readTextFile(fileURLToPath(new URL(name, import.meta.url))) };
 }
 
-/** To be called before the files are written, since an earlier export in `out` shows which nodes may have run. */
-export function kubernetesSteps(dir: string, out: string, pods: PodFiles): string[] {
+/** The nodes that an earlier export in `out` has, and whose pods may therefore have run. */
+function exportedTo(out: string, nodes: readonly NodeFiles[]): NodeFiles[] {
   const file = join(out, manifestFiles.cluster);
   const earlier = existsSync(file) ? readTextFile(file) : "";
+  return nodes.filter(({ id }) => earlier.includes(`"${nameOf(id)}"`));
+}
+
+/** True if pods with plain links may be running. To be called before the files are written. */
+export function mayRunPlain(out: string, { nodes }: PodFiles): boolean {
+  const plain = nodes.filter(({ tls }) => tls === undefined);
+  return plain.some(({ permit }) => permit === undefined) || exportedTo(out, plain).length > 0;
+}
+
+/** To be called before the files are written. `isSwitch` says that running pods change to TLS. */
+export function kubernetesSteps(dir: string, out: string, pods: PodFiles, isSwitch: boolean): string[] {
   const inDir = `--dir ${shellWord(dir)}`;
-  const all = `${apply} -k ${shellWord(out)}`;
+  const all = [`${apply} -k ${shellWord(out)}`, ...(isSwitch ? [restartAll] : [])];
   const fresh = pods.nodes.filter(({ permit }) => permit !== undefined);
-  const exportedBefore = fresh.filter(({ id }) => earlier.includes(`"${nameOf(id)}"`));
+  const exportedBefore = exportedTo(out, fresh);
   const ranHere = pods.nodes.filter(({ permit, hasData }) => permit === undefined && hasData);
   const permits = shellWord(join(out, manifestFiles.firstStart));
   const steps = addressSteps(pods, inDir);
@@ -39,11 +53,11 @@ export function kubernetesSteps(dir: string, out: string, pods: PodFiles): strin
     steps.push(
       `${namesOf(exportedBefore)} can still start empty, which is safe only if their pods have never run. Otherwise export again after: ${removal(exportedBefore)}`,
     );
-  if (fresh.length === 0) steps.push(all);
+  if (fresh.length === 0) steps.push(...all);
   else
     steps.push(
       `${apply} -f ${permits}`,
-      all,
+      ...all,
       `once the new pods are ready: kubectl delete -f ${permits} && ${removal(fresh)}`,
     );
   const leaving = pods.configuration.joining?.leave ?? [];
@@ -57,12 +71,13 @@ export function kubernetesSteps(dir: string, out: string, pods: PodFiles): strin
 }
 
 /** An admin who reaches the nodes through forwarded ports records those ports as their addresses, unless they have some. */
-function addressSteps({ configuration }: PodFiles, inDir: string): string[] {
+function addressSteps({ configuration, nodes }: PodFiles, inDir: string): string[] {
+  const tls = nodes[0]?.tls;
   const recorded = [...configuration.validators, ...configuration.standbys].filter(({ peers }) => peers !== "");
   return recorded
-    .filter(({ id, peers }) => peers !== addressesOf(id).url)
+    .filter(({ id, peers }) => peers !== addressesOf(id, tls).url)
     .map(({ id, name }) => {
-      const { url, clients } = addressesOf(id);
+      const { url, clients } = addressesOf(id, tls);
       return `once the cluster runs: ${juno} member update ${shellWord(name)} --peers ${url} --clients ${clients} ${inDir}`;
     });
 }

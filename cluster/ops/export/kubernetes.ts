@@ -31,12 +31,12 @@ const volumeSizes = { node: "10Gi", gateway: "30Gi" } as const;
 
 const app = { "app.kubernetes.io/name": "juno" } as const;
 
-export function manifests({ configuration, nodes, gateway }: PodFiles, image: string): Manifests {
+export function manifests({ configuration, nodes, gateway, isHttps }: PodFiles, image: string): Manifests {
   const cluster = [
     headlessService(),
     ...disruptionBudget(configuration.validators.length, nodes.length),
     ...nodes.map((node) => nodeSet(node, image)),
-    ...(gateway === undefined ? [] : gatewayResources(image)),
+    ...(gateway === undefined ? [] : gatewayResources(image, isHttps)),
   ];
   const secrets = nodes.map(({ id, files }) => secret(nameOf(id), files));
   if (gateway !== undefined) secrets.push(secret(gatewayHost, gateway));
@@ -151,7 +151,7 @@ function claimOf(storage: string): object {
   return { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } };
 }
 
-function gatewayResources(image: string): Resource[] {
+function gatewayResources(image: string, isHttps: boolean): Resource[] {
   const matchLabels = labelsOf("gateway");
   const pod = {
     image,
@@ -159,6 +159,7 @@ function gatewayResources(image: string): Resource[] {
     secretName: gatewayHost,
     claimName: gatewayHost,
     httpPort: ports.gateway,
+    isHttps,
   } as const;
   const deployment = {
     replicas: 1,

@@ -9,6 +9,7 @@ export type Pod = {
   readonly secretName: string;
   /** The port for HTTP, with the probes. */
   readonly httpPort: number;
+  readonly isHttps?: boolean;
   /** The Secret with the permit for the first start, for nodes. */
   readonly firstStart?: string;
   /** The claim of its volume, unless a template of that name makes it. */
@@ -49,7 +50,7 @@ done
 for line in "$sum" "$public"; do grep -qsxF "$line" $seen || echo "$line" >> $seen; done
 `;
 
-export function podSpec({ image, verb, secretName, httpPort, firstStart, claimName }: Pod): object {
+export function podSpec({ image, verb, secretName, httpPort, isHttps, firstStart, claimName }: Pod): object {
   const securityContext = {
     allowPrivilegeEscalation: false,
     readOnlyRootFilesystem: true,
@@ -60,7 +61,11 @@ export function podSpec({ image, verb, secretName, httpPort, firstStart, claimNa
   const own = { name: volumeName, mountPath: `${folder}/${volumeName}` };
   const sources = ["secret", ...(firstStart === undefined ? [] : ["first-start"])];
   const mounts = sources.map((name) => ({ name, mountPath: `${folder}/${name}`, readOnly: true }));
-  const probe = (path: string) => ({ httpGet: { path, port: "http" }, periodSeconds: 10, timeoutSeconds: 5 });
+  const probe = (path: string) => ({
+    httpGet: { path, port: "http", ...(isHttps && { scheme: "HTTPS" }) },
+    periodSeconds: 10,
+    timeoutSeconds: 5,
+  });
   return {
     // Otherwise Kubernetes sets variables such as JUNO_GATEWAY_PORT, which Juno would read as settings.
     enableServiceLinks: false,

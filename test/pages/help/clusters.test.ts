@@ -12,7 +12,7 @@ example("juno export systemd --dir /var/lib/juno --out deploy", /deploy\/juno@\.
 example("juno export container --out deploy", /deploy\/Dockerfile/);
 example("juno export compose --out deploy", /deploy\/compose\.json/);
 example(
-  "juno export k8s --no-tls --out deploy --image registry.example/juno",
+  "juno export k8s --out deploy --image registry.example/juno",
   /kubectl apply --server-side --force-conflicts -k deploy/,
 );
 

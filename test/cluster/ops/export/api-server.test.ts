@@ -43,23 +43,24 @@ async function siteOf(t: ExecutionContext, namespace: string, applicationBytes?:
   await shell(`kubectl create namespace ${namespace} && kubectl config set-context test --namespace ${namespace}`);
   await shell(`kubectl label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
   await shell("kubectl create quota team --hard=requests.cpu=16,requests.memory=64Gi");
-  const exportSteps = async (image = "registry.example/juno:1") => {
+  const exportSteps = async (image = "registry.example/juno:1", ...flags: string[]) => {
     const { code, stderr } = await runJunoHere([
       "export",
       "k8s",
-      "--no-tls",
       "--dir",
       dir,
       "--out",
       out,
       "--image",
       image,
+      ...flags,
     ]);
     t.is(code, 0, stderr);
-    return stderr.match(/(?<=^ +)kubectl apply.*/gm) ?? [];
+    return stderr.match(/(?<=^ +)kubectl (apply|delete pod).*/gm) ?? [];
   };
-  const exportAndApply = async () => {
-    for (const step of await exportSteps()) t.is((await shell(`${step} --validate=strict`)).stderr, "");
+  const exportAndApply = async (...flags: string[]) => {
+    for (const step of await exportSteps(undefined, ...flags))
+      t.is((await shell(step.replace("kubectl apply", "$& --validate=strict"))).stderr, "");
   };
   const checkSecrets = async () => {
     const { nodes, gateway } = accepted(podFiles(accepted(findCluster(dir))));
@@ -113,4 +114,25 @@ test("a cluster that was applied as in version 0.12 moves to the new command, an
   nameCaller();
   await exportAndApply();
   await checkSecrets();
+});
+
+test("the printed steps of a switch to TLS replace all pods, and a further export changes no object", async (t) => {
+  const { get, exportAndApply, checkSecrets } = await siteOf(t, "switch");
+  const fivePods = (former: readonly string[]) =>
+    eventually("five new pods", async () => {
+      const ids = (await get("pods")).map(({ metadata }) => metadata.uid).filter((id) => !former.includes(id));
+      return ids.length === 5 && ids;
+    });
+  await exportAndApply("--no-tls");
+  const plain = await fivePods([]);
+  await exportAndApply("--tls");
+  await fivePods(plain);
+  await checkSecrets();
+  const versions = async () =>
+    (await get("secrets,statefulsets,deployments")).map(
+      ({ metadata }) => metadata.generation ?? metadata.resourceVersion,
+    );
+  const before = await versions();
+  await exportAndApply();
+  t.deepEqual(await versions(), before);
 });

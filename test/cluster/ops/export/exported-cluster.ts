@@ -4,6 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import type { ExecutionContext } from "ava";
+import { manifestFiles } from "../../../../cluster/ops/export/kubernetes.ts";
 import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
 import type { ClusterLayout } from "../../../../config/files/cluster-layout.ts";
 import { accepted } from "../../reason-of.ts";
@@ -28,4 +29,14 @@ export function applicationOf(folder: string, bytes: number): string {
   const source = readFileSync(new URL("../../../../examples/key-value/store.mjs", import.meta.url), "utf8");
   writeFileSync(file, `${source}\n/* a \u2028 b ${"x".repeat(bytes - source.length)} */\n`);
   return file;
+}
+
+type Secret = { readonly metadata: { readonly name: string }; readonly data: Readonly<Record<string, string>> };
+
+/** The text of each file, by the name of its Secret. */
+export function secretsIn(out: string, file: string = manifestFiles.secrets): Record<string, Record<string, string>> {
+  const items: readonly Secret[] = JSON.parse(readFileSync(join(out, file), "utf8")).items;
+  const decoded = ({ data }: Secret) =>
+    Object.entries(data).map(([name, text]) => [name, Buffer.from(text, "base64").toString()]);
+  return Object.fromEntries(items.map((secret) => [secret.metadata.name, Object.fromEntries(decoded(secret))]));
 }
