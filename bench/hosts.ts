@@ -3,6 +3,7 @@
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { requireQuorum } from "./harness/sweep.ts";
 import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
 import { at, demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { busiestMetric, limitMetric, measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
@@ -46,13 +47,14 @@ export const hostSizesBenchmark: Benchmark<HostsFlags> = { ...hostsBenchmark, na
 const openBySize = 2048;
 
 async function measure(flags: HostsFlags, session: Session): Promise<Measured | undefined> {
+  const { accounts, ...base } = flags.quick ? quick : full;
+  const { nodes: counts = [4], down = 0, mbit, delay, runs = base.runs } = flags;
+  for (const nodes of counts) requireQuorum(nodes, down);
   const obstacle = namespacesObstacle();
   if (obstacle !== undefined) {
     session.say(`hosts: skipped, since ${obstacle}`);
     return undefined;
   }
-  const { accounts, ...base } = flags.quick ? quick : full;
-  const { nodes: counts = [4], down = 0, mbit, delay, runs = base.runs } = flags;
   const isBySize = counts.length > 1;
   const open = flags.open ?? (isBySize ? openBySize : undefined);
   const sizes = { ...base, runs, ...(open && { open }), ...extentsOf(flags).settings };

@@ -92,11 +92,7 @@ export function variantsOf(flags: SweepFlags, { settings, hosts }: Pick<Session,
   for (const [key, values] of settings)
     vary(key.replace(/^consensus\./, ""), values, (value, { set }) => ({ set: [...set, `${key}=${value}`] }));
   variants = withSides(variants, flags.against);
-  for (const { nodes, down = 0 } of variants)
-    if (down > faultyMax(nodes))
-      throw new Stop(
-        `--down ${down}: a cluster of ${nodes} tolerates ${faultyMax(nodes)} stopped nodes; use --nodes ${3 * down + 1} or more`,
-      );
+  for (const { nodes, down = 0 } of variants) requireQuorum(nodes, down);
   if (hosts && flags.delay !== undefined)
     throw new Stop("the relays of --delay run on this machine only; leave out --delay or --hosts");
   if (flags.regions !== undefined && flags.delay !== undefined)
@@ -200,6 +196,13 @@ export type VariantCluster = SweptCluster &
     /** To be called after its last measurement: audits it if asked. */
     readonly finish: () => Promise<void>;
   };
+
+export function requireQuorum(nodes: number, down: number): void {
+  if (down > faultyMax(nodes))
+    throw new Stop(
+      `--down ${down}: a cluster of ${nodes} tolerates ${faultyMax(nodes)} stopped nodes; use --nodes ${3 * down + 1} or more`,
+    );
+}
 
 /** Throws for mistakes that every variant would run into. */
 export async function checkUse({ audit, workload }: Use): Promise<void> {

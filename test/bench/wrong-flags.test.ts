@@ -42,6 +42,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "flood --out @load.mjs/out": /cannot write to/,
   "flood --no-such-flag": /--no-such-flag/,
   "throughput --threads 2 --set verifier.threads=3": /leave out verifier\.threads=3/,
+  "hosts --down 2": /use --nodes 7/,
   "recovery --nodes 3": /use --nodes 4 or more/,
   "recovery --set consensus.batchCommandsMax=1,2": /give one value/,
   [`cores --cores ${availableProcessors() + 1}`]: /--cores/,
