@@ -1,7 +1,9 @@
 /** Where a node's control socket is, and the requests that a reader may send to it. */
 import { randomUUID } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { readFile, symlink } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { pathTooLong } from "../../transport/ipc-path.ts";
 import { socketPath } from "../../transport/socket-path.ts";
 import type { Wanted } from "./node-status.ts";
 
@@ -26,7 +28,16 @@ export function standInFile(path: string): string {
   return `${path}.at`;
 }
 
-/** The path that the node really listens on. */
+/** A path by which a reader reaches the node. */
 export async function listeningPath(path: string): Promise<string> {
-  return readFile(standInFile(path), "utf8").catch(() => (usesPipes ? path : socketPath(path)));
+  const standIn = await readFile(standInFile(path), "utf8").catch(() => undefined);
+  if (standIn !== undefined) return standIn;
+  if (usesPipes || !pathTooLong(path)) return path;
+  if (!existsSync(path)) return socketPath(path);
+  // The node knows its folder by a shorter name, such as /tmp for /private/tmp on macOS.
+  const link = socketPath(`${resolve(path)}.link`);
+  await symlink(resolve(path), link).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "EEXIST") throw error;
+  });
+  return link;
 }

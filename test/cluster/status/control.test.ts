@@ -57,6 +57,13 @@ test.serial("a status comes as it was sent, and only its owner may ask", async (
   t.is(statSync(path).mode & 0o777, 0o600);
 });
 
+test.serial("a reader reaches a node by a name of its folder that is too long for a socket", async (t) => {
+  const { folder } = await served(t, async () => sampleStatus());
+  const longName = join(temporaryFolder(t), "n".repeat(120));
+  symlinkSync(folder, longName);
+  for (const _ of [1, 2]) t.deepEqual(accepted(await readStatus(longName, 60_000)), sampleStatus());
+});
+
 test.serial("two ask at once, and twenty: each gets the whole document", async (t) => {
   const long = sampleStatus({ name: "n".repeat(300_000) });
   for (const count of [2, 20]) {
