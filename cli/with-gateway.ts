@@ -165,7 +165,8 @@ function openAt(
     const json = <T>(path: string): Promise<T> => {
       const signal = AbortSignal.any([AbortSignal.timeout(answerMs), ...(stop === undefined ? [] : [stop])]);
       return gateway.json<T>(path, { signal }).catch((error: Error) => {
-        if (error instanceof GatewayError && error.status === 401) error.message += "; name its file with --token-file";
+        if (error instanceof GatewayError && error.status === 401)
+          error.message += "; name the token's file with --token-file";
         if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
           throw error;
         if (error instanceof GatewayError && error.code === "behind")

@@ -305,8 +305,14 @@ export function renderGatewayConfig(config: GatewayConfig): string {
   });
 }
 
-function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig): readonly Contradiction[] {
-  const { listen, tokenFile, flood, hosts } = gateway;
+/** Whether every caller has to send a token. */
+export function hasTokens({ gateway, oidc, caller = [] }: GatewayConfig): boolean {
+  return gateway.tokenFile !== undefined || oidc !== undefined || caller.length > 0;
+}
+
+function contradictions(config: GatewayConfig): readonly Contradiction[] {
+  const { gateway, node, tls, caller = [] } = config;
+  const { listen, flood, hosts } = gateway;
   const found: Contradiction[] = [];
   const refuse = (key: string, reason: string) => found.push({ section: "gateway", key, reason });
   if (listen.startsWith("https:") && tls === undefined) {
@@ -317,14 +323,13 @@ function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig
   }
   const parsed = parseHttpAddress(listen.replace(/^https:/, "http:"));
   const isOpen = parsed.ok && !isLoopback(parsed.address.host);
-  const hasTokens = tokenFile !== undefined || oidc !== undefined || caller.length > 0;
   // A proxy that runs as root, or as the gateway's user, would let everyone in.
-  if (hosts.length > 0 && !hasTokens)
+  if (hosts.length > 0 && !hasTokens(config))
     refuse(
       "hosts",
       `others reach the gateway by these names; name a caller with ${juno} gateway token, or add tokenFile`,
     );
-  if (isOpen && !hasTokens) {
+  if (isOpen && !hasTokens(config)) {
     refuse(
       "listen",
       `other machines reach this address; add tokenFile, name a caller with ${juno} gateway token, or listen on 127.0.0.1`,

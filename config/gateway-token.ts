@@ -1,11 +1,22 @@
 /** The token that a gateway needs where it cannot find out which user has connected. */
 import { randomBytes } from "node:crypto";
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
+import { release } from "node:os";
 import { writePrivateFile } from "./files/private-file.ts";
 
-/** Only Linux lists the user of each TCP connection. */
+/** Linux's lists of TCP sockets, with the user who opened each (proc_net(5)). */
+export const socketLists = { tcp: "/proc/self/net/tcp", tcp6: "/proc/self/net/tcp6" } as const;
+
+/** Whether a gateway on this machine can see which user has connected. It reads a long file, so do not ask for each request. */
 export function knowsUsers(): boolean {
-  return process.platform === "linux";
+  // In WSL, the connections of Windows' users are not listed, or are relayed by a process of root.
+  if (process.platform !== "linux" || /microsoft/i.test(release())) return false;
+  try {
+    // A list that works has a heading, even without sockets.
+    return readFileSync(socketLists.tcp).length > 0;
+  } catch {
+    return false;
+  }
 }
 
 /** Writes a new token into a private file, and returns it. Throws an error of one line. */

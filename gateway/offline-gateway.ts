@@ -5,7 +5,7 @@ import type { Trust } from "../cluster/replica/known-log.ts";
 import { because } from "../config/files/because.ts";
 import { idleSecondsDefault } from "../config/gateway-config.ts";
 import { formatHttpAddress } from "../config/http-address.ts";
-import { closeCallers, identify, openCallers } from "./callers/callers.ts";
+import { closeCallers, identify, openCallers, type SharedToken } from "./callers/callers.ts";
 import { serve } from "./http/server.ts";
 import { withoutNodes } from "./replica/history/follow-files.ts";
 import { companionsIn, linkFile, moveDatabase, resultsName } from "./replica/history/volume-files.ts";
@@ -18,7 +18,7 @@ type Options = Trust & {
   readonly newest: string;
   readonly port: number;
   /** Without it, only this user and root are answered. */
-  readonly token: string | undefined;
+  readonly token: SharedToken | undefined;
   readonly warn: (text: string) => void;
 };
 

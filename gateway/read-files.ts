@@ -8,6 +8,7 @@ import type { GatewayConfig } from "../config/gateway-config.ts";
 import { type Identity, readClientIdentity } from "../config/identity.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
+import type { SharedToken } from "./callers/callers.ts";
 import { httpsExpiryOf } from "./http/https-certificate.ts";
 import type { NodeSource } from "./node-status.ts";
 
@@ -16,7 +17,7 @@ export type Files = {
   readonly identity: Identity;
   readonly genesis: Genesis;
   readonly genesisText: string;
-  readonly token: string | undefined;
+  readonly token: SharedToken | undefined;
   readonly nodes: readonly NodeSource[];
 };
 
@@ -39,6 +40,8 @@ export function readFiles({ gateway, node, tls }: GatewayConfig, env: Environmen
   const { genesis } = identity.value;
   const application = readBoundApplication(genesis, gateway.application, "[gateway] application");
   if (!application.ok) return application;
+  // With `hosts`, a connection from this machine may be that of a proxy which adds no header.
+  const shownFile = gateway.hosts.length === 0 ? gateway.tokenFile : undefined;
   return {
     ok: true,
     value: {
@@ -46,7 +49,7 @@ export function readFiles({ gateway, node, tls }: GatewayConfig, env: Environmen
       identity: identity.value,
       genesis,
       genesisText: readTextFile(file),
-      token: token.value,
+      token: token.value === undefined ? undefined : { token: token.value, file: shownFile },
       nodes,
     },
   };

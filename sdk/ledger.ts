@@ -28,7 +28,7 @@ import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResul
 
 export type LedgerOptions = {
   /** For a gateway that asks for one. A function is called for each request, so it can renew a token that expires. */
-  readonly token?: Token;
+  readonly token?: Token | undefined;
   /** Signs the commands here, and checks the validators' signatures on their results: the gateway can lose a command, but not lie. */
   readonly signer?: Signer;
   /** Your own copy of the cluster's genesis, which a `signer` needs. */

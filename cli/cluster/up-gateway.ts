@@ -4,10 +4,12 @@ import { readTokenFile } from "../../cluster/http/guards.ts";
 import { addGateway } from "../../cluster/ops/init/gateway-files.ts";
 import { flawOfListening } from "../../cluster/ops/launch/preflight.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
-import { type GatewayConfig, readGatewayConfig } from "../../config/gateway-config.ts";
+import { type GatewayConfig, hasTokens, readGatewayConfig } from "../../config/gateway-config.ts";
 import { knowsUsers } from "../../config/gateway-token.ts";
 import { parseHttpAddress } from "../../config/http-address.ts";
+import { shellWord } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
+import { addMissingToken } from "../../gateway/callers/edit-callers.ts";
 import type { Context } from "../context.ts";
 
 /** The gateway's config.toml, made if there is none; undefined if it cannot run. */
@@ -23,22 +25,35 @@ export async function findGateway(
     const added = await addGateway(layout, nodes);
     if (!added.ok) return refuse(added.reason);
   }
-  const config = readGatewayConfig(layout.gateway, env, {});
+  const found = readGatewayConfig(layout.gateway, env, {});
+  const tokenNote = found.ok ? addMissingToken(layout.gateway, found.value) : undefined;
+  if (tokenNote !== undefined) stderr.write(`${tokenNote}\n`);
+  const config = tokenNote === undefined ? found : readGatewayConfig(layout.gateway, env, {});
   if (!config.ok) return refuse(config.reason);
-  const { listen, unsigned, tokenFile } = config.value.gateway;
+  const { listen, tokenFile } = config.value.gateway;
+  const token = tokenFile === undefined ? undefined : readTokenFile(tokenFile);
+  if (token?.ok === false) return refuse(token.reason);
   const address = parseHttpAddress(listen.replace(/^https:/, "http:"));
   const flaw = address.ok ? await flawOfListening(`tcp://${listen.replace(/^.*:\/\/|\/$/g, "")}`) : address.reason;
   if (flaw !== undefined) return refuse(`${flaw.replace("tcp:", "http:")}; or change listen in ${layout.gateway}`);
-  // In Windows PowerShell, `curl` names another command.
-  const program = process.platform === "win32" ? "curl.exe" : "curl";
-  const token = shownToken(tokenFile);
-  const curl = token === undefined ? program : `${program} -H "Authorization: Bearer ${token}"`;
-  const example =
-    unsigned && layout.application === undefined
-      ? `${curl} -d ObserveAccounts ${listen}/v1/commands`
-      : `${curl} ${listen}/v1/cluster`;
-  stderr.write(`${browserLine(config.value)}\nOver HTTP: ${example}\n`);
+  stderr.write(`${browserLine(config.value)}\nOver HTTP: ${curlLine(config.value, layout, token?.value)}\n`);
   return layout.gateway;
+}
+
+/** A command that works when it is pasted. `token` is that of `tokenFile`. */
+function curlLine(config: GatewayConfig, { application }: ClusterLayout, token: string | undefined): string {
+  const { listen, unsigned, tokenFile } = config.gateway;
+  const isWindows = process.platform === "win32";
+  // In Windows PowerShell, `curl` names another command.
+  const program = isWindows ? "curl.exe" : "curl";
+  const urlOf = (path: string): string => shellWord(new URL(path, listen).href);
+  const request =
+    unsigned && application === undefined ? `-d ObserveAccounts ${urlOf("v1/commands")}` : urlOf("v1/cluster");
+  // Only the named callers know their tokens.
+  if (tokenFile === undefined) return `${program} ${hasTokens(config) || !knowsUsers() ? urlOf("readyz") : request}`;
+  // The shells of Windows have no common way to read a file into an argument.
+  const bearer = isWindows ? token : `$(cat ${shellWord(tokenFile)})`;
+  return `${program} -H "Authorization: Bearer ${bearer}" ${request}`;
 }
 
 /** The console's address, for the lines that stay on the screen. Empty without a gateway. */

@@ -124,6 +124,13 @@ const offline = buildCommand<OfflineFlags, string[], Context>({
     flags: {
       genesis: { ...genesis, brief: "Your copy of the genesis; repeat it for clusters from before a recovery" },
       application,
+      tokenFile: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "The file with the token that callers need; it is created if it is missing",
+        placeholder: "file",
+        optional: true,
+      },
       port: {
         kind: "parsed",
         parse: wholeNumberIn(0, 65_535),

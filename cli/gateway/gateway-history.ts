@@ -3,6 +3,7 @@
 import { existsSync, mkdtempDisposableSync, readdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { readTokenFile } from "../../cluster/http/guards.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { archivesOfNode } from "../../cluster/ops/recover/old-cluster.ts";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
@@ -16,6 +17,7 @@ import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { knowsUsers, writeToken } from "../../config/gateway-token.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
+import type { SharedToken } from "../../gateway/callers/callers.ts";
 import { serveOffline } from "../../gateway/offline-gateway.ts";
 import { type Imported, type ImportOptions, importHistory } from "../../gateway/replica/history/import-history.ts";
 import { isGatewayData } from "../../gateway/replica/history/other-gateway.ts";
@@ -31,7 +33,11 @@ import { Stop } from "../stop.ts";
 
 type Applications = { readonly application?: readonly string[] };
 export type ImportFlags = Applications & { readonly config: string; readonly genesis?: readonly string[] };
-export type OfflineFlags = Applications & { readonly genesis: readonly string[]; readonly port: number };
+export type OfflineFlags = Applications & {
+  readonly genesis: readonly string[];
+  readonly port: number;
+  readonly tokenFile?: string;
+};
 
 const progressLineMs = 5_000;
 
@@ -64,13 +70,13 @@ export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: str
     using cleaning = new DisposableStack();
     const { stop: signal } = cleaning.adopt(listenToStopSignals(), ({ dispose }) => dispose());
     const data = folder.path;
+    const tokenFile = flags.tokenFile ?? (knowsUsers() ? undefined : join(data, "token"));
+    const token = tokenFile === undefined ? undefined : tokenIn(tokenFile);
     const { added, lacked, newest } = await runImport(this, { data, genesis, geneses, files, signal });
     if (newest === undefined) throw new Error("these files have no entries of this genesis that can be replayed");
     const warn = (text: string): void => void stderr.write(`warning: ${visible(text)}\n`);
     if (lacked.length > 0) warn(`these files lack ${spansText(lacked)}`);
     const { verify } = await loadEngine("simd");
-    const tokenFile = join(data, "token");
-    const token = knowsUsers() ? undefined : writeToken(tokenFile);
     await using served = await serveOffline({ genesis, verify, data, newest, port: flags.port, token, warn });
     stdout.write(`${served.url}\n`);
     const example = commandLine(
@@ -78,13 +84,17 @@ export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: str
       "list",
       "--gateway",
       served.url,
-      ...(token ? ["--token-file", tokenFile] : []),
+      ...(tokenFile === undefined ? [] : ["--token-file", tokenFile]),
     );
     stderr.write(
       `Serving the ledger as of entry ${added.at(-1)?.last ?? originIndexOf(genesis)} until Ctrl-C. Next: ${example}\n`,
     );
     if (!signal.aborted) await new Promise((done) => signal.addEventListener("abort", done, { once: true }));
   });
+}
+
+function tokenIn(file: string): SharedToken {
+  return { token: existsSync(file) ? required(readTokenFile(file)) : writeToken(file), file: resolve(file) };
 }
 
 /** Shows its progress and warnings on stderr. */

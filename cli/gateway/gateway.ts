@@ -4,6 +4,7 @@ import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals, logStop, outliveOutput } from "../../cluster/ops/launch/stop-signals.ts";
 import { openTextLog } from "../../cluster/text-log.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { addMissingToken } from "../../gateway/callers/edit-callers.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { overridesOf } from "../cluster/overrides.ts";
 import { type Context, fail } from "../context.ts";
@@ -17,13 +18,16 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
   const overrides = overridesOf(flags.set ?? []);
   const read = () => (overrides.ok ? readGatewayConfig(flags.config, this.process.env, overrides.value) : overrides);
-  const config = read();
+  const found = read();
+  const tokenNote = found.ok ? addMissingToken(flags.config, found.value) : undefined;
+  const config = tokenNote === undefined ? found : read();
   if (!config.ok) {
     signals.dispose();
     fail(this, exitCodes.usage, config.reason);
     return;
   }
   const logger = openTextLog("gateway");
+  if (tokenNote !== undefined) logger.warn(tokenNote);
   logStop(signals.stop, logger);
   const started = await startGateway(config.value, {
     env: this.process.env,

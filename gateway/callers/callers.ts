@@ -4,7 +4,7 @@
  * In    the header Authorization; the configuration file, whenever it has changed
  * Out   the caller, or why there is none
  * Owns  each caller's allowance of requests
- * Rule  only the gateway's own user and root are answered without a token
+ * Rule  only the gateway's own user and root are answered without a token, and only if the request shows no proxy
  * Rule  a gateway that has had a named caller never again answers without a token while it runs
  */
 import { setMaxListeners } from "node:events";
@@ -12,11 +12,13 @@ import { statSync } from "node:fs";
 import { bearerOf, hasToken } from "../../cluster/http/guards.ts";
 import type { HttpRequest } from "../../cluster/http/server.ts";
 import { type CallerConfig, type GatewayConfig, rateDefault, tokenHash } from "../../config/gateway-config.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
+import { isLoopback } from "../../config/http-address.ts";
 import type { Checked } from "../../wire/types.ts";
 import { keyPrefixOf } from "../commands/key-owners.ts";
 import { callersLookMs } from "../limits.ts";
 import type { NoCaller, VerifyToken } from "./oidc.ts";
-import { isOwnUser } from "./own-user.ts";
+import { isOwnUser, ownUsersText } from "./own-user.ts";
 import type { Scopes } from "./scopes.ts";
 
 export type Caller = {
@@ -35,11 +37,15 @@ export type Caller = {
 /** The file of the configuration, and how to read it again. */
 export type ConfigSource = { readonly file: string; readonly read: () => Checked<GatewayConfig> };
 
+/** The token that allows everything. A refusal may name `file` to callers on this machine. */
+export type SharedToken = { readonly token: string; readonly file: string | undefined };
+
 type Named = { readonly setting: string; readonly caller: Caller; readonly end: AbortController };
 
 export type Callers = {
   readonly source: ConfigSource | undefined;
   readonly warn: (text: string) => void;
+  readonly knowsUsers: boolean;
   readonly oidc: { readonly verify: VerifyToken; readonly rate: number } | undefined;
   /** Aborts when the first caller is named. */
   readonly unnamed: AbortController;
@@ -58,11 +64,9 @@ const never = endOfStreams().signal;
 /** The name of the gateway's own user or root, on a gateway without tokens. */
 export const ownUser = "(own user)";
 
-const stranger: NoCaller = {
-  code: "no-token",
-  detail:
-    "without a token, this gateway answers only its own user and root, and only on Linux; its operator makes a token with juno gateway token",
-};
+/** The standard headers of proxies (RFC 7239, 9110 and 8586), and those of common proxies, tunnels and CDNs. */
+const proxyHeader =
+  /^(via|cdn-loop|(x-(original-)?)?forwarded(-.+)?|.+-(real|client|connecting)-ip|x-envoy-.+|tailscale-.+)$/;
 
 /** The caller of open routes. */
 export const nobody: Caller = { name: "", scopes: [], keyPrefix: "", spend: () => 0, revoked: never };
@@ -80,6 +84,7 @@ export async function openCallers(
   const callers: Callers = {
     source,
     warn,
+    knowsUsers: knowsUsers(),
     oidc: oidc && { verify: (await import("./oidc.ts")).tokenVerifier(oidc, warn), rate: oidc.rate ?? rateDefault },
     unnamed: endOfStreams(),
     restedAt: new Map(),
@@ -101,32 +106,57 @@ export function hasNames({ unnamed }: Callers): boolean {
   return unnamed.signal.aborted;
 }
 
-/** `shared` is the token of `tokenFile`, which allows everything. */
 export async function identify(
   callers: Callers,
-  shared: string | undefined,
-  { headers, socket }: HttpRequest,
+  shared: SharedToken | undefined,
+  request: HttpRequest,
 ): Promise<Caller | NoCaller> {
+  const { headers } = request;
   followFile(callers);
   const isNamed = hasNames(callers);
   if (shared === undefined && !isNamed) {
-    if (!(await isOwnUser(socket))) return stranger;
-    return { ...nobody, name: ownUser, scopes: "all", revoked: callers.unnamed.signal };
+    const flaw = await flawWithoutToken(callers, request);
+    if (flaw === undefined) return { ...nobody, name: ownUser, scopes: "all", revoked: callers.unnamed.signal };
+    return { code: "no-token", detail: `${flaw}; its operator makes a token with juno gateway token` };
   }
-  if (shared !== undefined && hasToken(shared, headers))
+  if (shared !== undefined && hasToken(shared.token, headers))
     return { ...nobody, name: "(tokenFile)", scopes: "all", keyPrefix: isNamed ? keyPrefixOf("(tokenFile)") : "" };
   const token = bearerOf(headers) ?? "";
   const named = callers.byHash.get(tokenHash(token));
   if (named !== undefined) return named.caller;
   if (callers.oidc === undefined || !token.includes(".")) {
-    const which = isNamed ? "a token that this gateway knows" : "the token in the gateway's tokenFile";
-    return { code: "no-token", detail: `send Authorization: Bearer, with ${which}` };
+    const which = isNamed ? "a token from its operator" : `the token in ${tokenPlace(shared?.file, request)}`;
+    return {
+      code: "no-token",
+      detail: `this gateway needs ${which}, which programs send as Authorization: Bearer TOKEN`,
+    };
   }
   const claims = await callers.oidc.verify(token);
   if ("code" in claims) return claims;
   const { subject, scopes, expiresMs } = claims;
   // No name in the configuration has a colon.
   return { ...callerOf(callers, { name: `oidc:${subject}`, scopes, rate: callers.oidc.rate }, never), expiresMs };
+}
+
+/** Why a gateway without tokens refuses this request. */
+async function flawWithoutToken({ knowsUsers }: Callers, request: HttpRequest): Promise<string | undefined> {
+  if (!knowsUsers) return "this gateway has no tokens, and cannot see on this system which user has connected";
+  // The connection belongs to the proxy's user, who is often root.
+  const header = proxyHeaderOf(request);
+  if (header !== undefined)
+    return `this gateway needs a token behind a proxy, and the request has the header ${header}`;
+  return (await isOwnUser(request.socket)) ? undefined : `without a token, this gateway answers only ${ownUsersText()}`;
+}
+
+function proxyHeaderOf({ headers }: HttpRequest): string | undefined {
+  return Object.keys(headers).find((name) => proxyHeader.test(name));
+}
+
+/** A path shows the names of users and folders, which are no business of other machines. */
+function tokenPlace(file: string | undefined, request: HttpRequest): string {
+  const address = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "";
+  const isLocal = isLoopback(address) && proxyHeaderOf(request) === undefined;
+  return file !== undefined && isLocal ? file : "the file that its setting tokenFile names";
 }
 
 export function hasEnded({ revoked, expiresMs = Number.POSITIVE_INFINITY }: Caller): boolean {

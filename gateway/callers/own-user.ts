@@ -7,17 +7,24 @@
 import { readFile } from "node:fs/promises";
 import { isIPv4, type Socket } from "node:net";
 import { endianness } from "node:os";
-import { knowsUsers } from "../../config/gateway-token.ts";
+import { socketLists } from "../../config/gateway-token.ts";
 
 /** Linux shows this for every user that a container does not map, and many services share it. */
 const overflowUser = 65_534;
 /** The list is read in pieces, and a row can be skipped if other sockets close between two of them. */
 const triesMax = 3;
 
-const readers = { tcp: sharedReader("/proc/self/net/tcp"), tcp6: sharedReader("/proc/self/net/tcp6") };
+const readers = { tcp: sharedReader(socketLists.tcp), tcp6: sharedReader(socketLists.tcp6) };
 const verdicts = new WeakMap<Socket, Promise<boolean>>();
 
-/** Reads the list once for each connection. Always false on other systems than Linux. */
+/** Those for whom `isOwnUser` is true, as words of a refusal. */
+export function ownUsersText(): string {
+  return process.geteuid?.() === overflowUser
+    ? "root, since it runs as nobody, a user that many services share"
+    : "its own user and root";
+}
+
+/** Reads the list once for each connection. Its answer holds only where `knowsUsers` is true. */
 export function isOwnUser(socket: Socket): Promise<boolean> {
   const verdict =
     verdicts.get(socket) ??
@@ -30,7 +37,6 @@ export function isOwnUser(socket: Socket): Promise<boolean> {
 
 async function userOf(socket: Socket): Promise<number | undefined> {
   const { remoteAddress = "", remotePort = 0, localAddress = "", localPort = 0 } = socket;
-  if (!knowsUsers()) return undefined;
   for (let tries = 0; tries < triesMax; tries++) {
     // Some programs, such as Java's, reach an IPv4 address from an IPv6 socket.
     for (const list of ["tcp", "tcp6"] as const) {

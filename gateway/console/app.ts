@@ -58,6 +58,7 @@ export function App(): ComponentChild {
   }, [cluster.value]);
   if (cluster.error instanceof GatewayError && ["no-token", "no-scope"].includes(cluster.error.code)) {
     return h(TokenForm, {
+      refusal: cluster.error.message,
       wasWrong: token !== undefined,
       onToken: (given: string) => {
         sessionStorage.setItem(tokenKey, given);

@@ -2,9 +2,14 @@
 import { type ComponentChild, h } from "preact";
 import { useState } from "preact/hooks";
 
-type Props = { readonly wasWrong: boolean; readonly onToken: (token: string) => void };
+type Props = {
+  /** The gateway's own words, which say where to get a token. */
+  readonly refusal: string;
+  readonly wasWrong: boolean;
+  readonly onToken: (token: string) => void;
+};
 
-export function TokenForm({ wasWrong, onToken }: Props): ComponentChild {
+export function TokenForm({ refusal, wasWrong, onToken }: Props): ComponentChild {
   const [token, setToken] = useState("");
   return h(
     "form",
@@ -16,7 +21,7 @@ export function TokenForm({ wasWrong, onToken }: Props): ComponentChild {
       },
     },
     h("h1", null, "Juno"),
-    h("p", null, "This gateway asks for a token with the scope read. Its operator makes one with juno gateway token."),
+    h("p", null, `${refusal.charAt(0).toUpperCase()}${refusal.slice(1)}.`),
     wasWrong ? h("p", { class: "said said-bad", role: "alert" }, "That token is not the right one.") : null,
     h("label", { for: "token" }, "Token"),
     h("input", {

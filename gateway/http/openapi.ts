@@ -46,7 +46,7 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
     type: "http",
     scheme: "bearer",
     description:
-      "Needed unless the gateway has no tokens, and you are its own user or root on Linux. Each operation lists the scopes that allow it.",
+      "Needed unless the gateway has no tokens, and you connect directly as its own user or root, on Linux outside WSL. Each operation lists the scopes that allow it.",
   };
   return {
     openapi: "3.1.0",

@@ -7,6 +7,7 @@ import { findGateway } from "../../cli/cluster/up-gateway.ts";
 import type { Context } from "../../cli/context.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
@@ -21,7 +22,9 @@ test("it is found, its port may be taken, and a cluster from before gets one tha
   const stderr = { write: (text: string) => (shown += text) };
   const find = async (changed = layout) => {
     shown = "";
-    return findGateway({ process: { env: {}, stderr } } as unknown as Context, changed, nodes);
+    const found = await findGateway({ process: { env: {}, stderr } } as unknown as Context, changed, nodes);
+    if (!knowsUsers()) shown = shown.replace(/\/#token=\w+| -H "Authorization: .*"/g, "");
+    return found;
   };
   t.is(await find(), layout.gateway);
   t.regex(

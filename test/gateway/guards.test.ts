@@ -5,9 +5,9 @@ import { join } from "node:path";
 import test from "ava";
 import { problem, problemCodes } from "../../gateway/http/problems.ts";
 import { apiTypes } from "../../scripts/write-api-types.ts";
-import { gatewayTo, jsonIn, testWithoutToken } from "./running-gateway.ts";
+import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
-testWithoutToken(
+test.serial(
   "pages of other origins and other host names are refused, unless the configuration names them",
   async (t) => {
     const books = "https://books.example.org";
@@ -57,7 +57,7 @@ testWithoutToken(
   },
 );
 
-testWithoutToken("HTTP by its standards: HEAD, OPTIONS, Allow, absolute targets, and names in any case", async (t) => {
+test.serial("HTTP by its standards: HEAD, OPTIONS, Allow, absolute targets, and names in any case", async (t) => {
   const { ask, url, restart, folder } = await gatewayTo(t, ["honest"], { hosts: ["Ledger.Example.org"] });
   t.like(await ask("HEAD", "/v1/events"), { status: 200, headers: { "content-type": "text/event-stream" } });
   t.regex((await ask("GET", "/metrics")).text, /^juno_http_streams\S* 0$/m);

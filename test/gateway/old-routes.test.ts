@@ -1,7 +1,8 @@
 /** Requests as programs of the original Juno send them. */
-import { gatewayTo, jsonIn, patientEnv, testWithoutToken } from "./running-gateway.ts";
+import test from "ava";
+import { gatewayTo, jsonIn, patientEnv } from "./running-gateway.ts";
 
-testWithoutToken("the original Juno's requests have its answers, with real log indexes", async (t) => {
+test.serial("the original Juno's requests have its answers, with real log indexes", async (t) => {
   const { post } = await gatewayTo(t, ["honest", "honest", "honest", "honest"], {}, patientEnv);
   const digest = { hash: "myhash", key: "string" };
   const ask = async (path: string, payload: object) =>
@@ -30,7 +31,7 @@ testWithoutToken("the original Juno's requests have its answers, with real log i
   t.regex((await post("/hopper", "Observe")).text, /unknown command/);
 });
 
-testWithoutToken(
+test.serial(
   "amounts are exact, bodies are UTF-8 whatever they declare, and a mistaken request sends nothing",
   async (t) => {
     const { ask, post } = await gatewayTo(t, ["honest"], {}, patientEnv);

@@ -2,9 +2,11 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import ava, { type ExecutionContext } from "ava";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { isOwnUser } from "../../gateway/callers/own-user.ts";
 
-const test = process.platform === "linux" ? ava : ava.skip;
+const test = (title: string, run: (t: ExecutionContext) => Promise<void>): void =>
+  knowsUsers() ? ava(title, run) : ava.skip(`${title} (skipped: needs Linux's list of sockets)`, run);
 
 /** Undefined on a machine without IPv6, or without a second address of loopback. */
 async function pairOf(t: ExecutionContext, listen: string, host: string): Promise<[Socket, Socket] | undefined> {

@@ -3,7 +3,7 @@ import { request } from "node:http";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
-import { knowsUsers } from "../../config/gateway-token.ts";
+import { knowsUsers, writeToken } from "../../config/gateway-token.ts";
 import type { Environment } from "../../config/settings/layers.ts";
 import { timeoutScaleMax } from "../../config/settings/setting.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
@@ -18,6 +18,8 @@ export type Answer = {
 
 export type TestGateway = {
   readonly url: () => string;
+  /** As with `juno init`, it has one only where it needs one. `ask` sends it, until the test sets another `tokenFile`. */
+  readonly token: string | undefined;
   readonly cluster: TestCluster;
   /** Its folder, for further files. */
   readonly folder: string;
@@ -33,7 +35,7 @@ export type TestGateway = {
   readonly restart: (changes?: Partial<GatewayConfig["gateway"]>) => Promise<void>;
 };
 
-/** Declares a test that uses a gateway without a token. It is serial, so that no other test holds up the gateway's thread. */
+/** Declares a test of a gateway without a token. It is serial, so that no other test holds up the gateway's thread. */
 export function testWithoutToken(title: string, run: (t: ExecutionContext) => Promise<void>): void {
   if (knowsUsers()) test.serial(title, run);
   else test.skip(`${title} (skipped: only on Linux does a gateway answer without a token)`, run);
@@ -54,7 +56,13 @@ export async function gatewayTo(
   t.teardown(folder.remove);
   const client = writeClientFiles(folder.path, cluster);
   const data = join(dirname(client), "gateway");
-  const start = async (more: Partial<GatewayConfig["gateway"]>) => {
+  const tokenFile = join(folder.path, "own-token");
+  const token = knowsUsers() ? undefined : writeToken(tokenFile);
+  let authorization = {};
+  const start = async (given: Partial<GatewayConfig["gateway"]>) => {
+    const usesOwnToken = token !== undefined && !("tokenFile" in given);
+    const more = usesOwnToken ? { ...given, tokenFile } : given;
+    authorization = usesOwnToken ? { Authorization: `Bearer ${token}` } : {};
     const own = { listen: "http://127.0.0.1:0", client, unsigned: true, data, flood: true, hosts: [], origins: [] };
     const started = await startGateway({ gateway: { ...own, ...more }, node: [] }, { env, onNote: t.log });
     if (!started.ok) throw new Error(started.reason);
@@ -64,7 +72,7 @@ export async function gatewayTo(
   t.teardown(() => running.stop());
   const ask: TestGateway["ask"] = (method, path, { body = "", headers = {} } = {}) =>
     new Promise((resolve, reject) => {
-      const asking = request(running.url, { path, method, headers }, (response) => {
+      const asking = request(running.url, { path, method, headers: { ...authorization, ...headers } }, (response) => {
         let text = "";
         response.setEncoding("utf8").on("data", (part: string) => {
           text += part;
@@ -75,6 +83,7 @@ export async function gatewayTo(
     });
   return {
     url: () => running.url,
+    token,
     cluster,
     folder: folder.path,
     data,

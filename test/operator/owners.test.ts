@@ -250,3 +250,13 @@ test("only a gateway's own user and root use it without a token, and only its ow
   t.is(await statusesOf(0, offlineUrl, "/v1/accounts"), "200 ");
   t.is(await statusesOf(nodeUser, offlineUrl, "/v1/accounts"), "401 ");
 });
+
+test("a gateway that runs as nobody says why it refuses its own user", async (t) => {
+  const { at, serve } = await siteOf(t);
+  const nobody = 65_534;
+  execFileSync("chown", ["-R", `--from=${gatewayUser}`, `${nobody}:${nobody}`, at(".")]);
+  const [, url] = await serve(nobody, "gateway", "gateway").says(/"url":"(.*?)"/);
+  const script = `fetch("${url}/v1/genesis").then((answer) => answer.text()).then(console.log)`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--eval", script], as(nobody));
+  t.regex(stdout, /answers only root, since it runs as nobody/);
+});

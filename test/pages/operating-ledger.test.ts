@@ -1,11 +1,13 @@
 /** Follows the pages on quotas, backups, history, monitoring, callers, deploying and recovery, with one node that prunes and its gateway. */
-import { existsSync, globSync, renameSync, rmSync, statSync } from "node:fs";
+import { existsSync, globSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
 import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
+import { askAt } from "../gateway/configured-gateway.ts";
+import { headersOf } from "../gateway/token-of.ts";
 import { follow, run, stopAll } from "../package/follow-page.ts";
 import { ask, bring, edit, followSection, inText, otherMachine, read, start, untilVoting } from "./operator.ts";
 import { dismiss, newReader, untilAnswers, untilGateway } from "./reader.ts";
@@ -21,7 +23,8 @@ test.after.always(() => dismiss(reader));
 
 const withTool = (name: string) => (findProgram(name) === undefined ? test.serial.skip : test.serial);
 const at = (file: string) => join(reader.folder, file);
-const request = (path: string, init?: RequestInit) => fetch(`${reader.env.GATEWAY}${path}`, init);
+const request = (path: string, init?: RequestInit) =>
+  fetch(`${reader.env.GATEWAY}${path}`, { ...init, headers: { ...headersOf(at("juno-data")), ...init?.headers } });
 const untilStatus = (status: number, path: string, init?: RequestInit) =>
   eventually(`${status} for ${path}`, async () => (await request(path, init)).status === status || undefined);
 let stopGateway: () => Promise<unknown>;
@@ -106,19 +109,30 @@ test.serial("gives an auditor statements and receipts without a node", async (t)
   bring(reader, auditor, "juno-data/genesis.json", "genesis.json");
   const url = `http://127.0.0.1:${offlinePort}`;
   await followSection(t, auditor, ["storage-and-backup.md", "Statements and receipts without a node"], () =>
-    untilAnswers(`${url}/v1/books`),
+    eventually(url, () => fetch(url).catch(() => undefined)),
   );
-  t.regex(await ask(auditor, "books", "statement", "trade", "Assets:Bank", "--gateway", url), /INV-1 .*9745\.00/);
+  const tokenFile = join(auditor.folder, "token");
+  const headers = { Authorization: `Bearer ${read(auditor, "token").trim()}` };
+  t.like(await askAt(`${url}/v1/books`), {
+    status: 401,
+    detail: `this gateway needs the token in ${realpathSync(tokenFile)}, which programs send as Authorization: Bearer TOKEN`,
+  });
+  t.regex(
+    await ask(auditor, "books", "statement", "trade", "Assets:Bank", "--gateway", url, "--token-file", tokenFile),
+    /INV-1 .*9745\.00/,
+  );
   const verified = await ask(reader, "verify", join(auditor.folder, "receipt.json"));
   t.regex(verified, /^Valid: .* at index 1234,/);
   // The validator logs reports between the commands, so the page's entry 1234 may be one of those.
-  const { entries } = await (await fetch(`${url}/v1/entries?from=1234&limit=1&reports=0`)).json();
+  const { entries } = await (await fetch(`${url}/v1/entries?from=1234&limit=1&reports=0`, { headers })).json();
   t.regex(verified, entries[0]?.index === 1234 ? /^command +ObserveAccount once$/m : /^sent by +validator 0 /m);
 });
 
 withTool("curl")("names a caller, and revokes it (needs curl)", async (t) => {
   const strict = { ...reader, adapt: (command: string) => reader.adapt(command.replace("curl", "curl --fail")) };
-  await followSection(t, strict, ["keys-and-tls.md", "Callers"], () => untilStatus(401, "/v1/cluster"));
+  await followSection(t, strict, ["keys-and-tls.md", "Callers"], () =>
+    untilStatus(401, "/v1/cluster", { headers: { Authorization: "" } }),
+  );
   const headers = { Authorization: `Bearer ${read(reader, "token").trim()}` };
   t.is((await request("/v1/commands", { method: "POST", body: "ObserveAccounts", headers })).status, 403);
   const verb = (name: string) =>

@@ -16,7 +16,7 @@ import { openGateway } from "../../sdk/http.ts";
 import { addSignature, openLedger, principalOf, readSignedCall, signCall } from "../../sdk/index.ts";
 import type { KeyPair } from "../../sdk/sign-call.ts";
 import { startTestCluster, type TestCluster, testClient } from "../client/test-cluster.ts";
-import { gatewayTo, testWithoutToken } from "../gateway/running-gateway.ts";
+import { gatewayTo } from "../gateway/running-gateway.ts";
 
 /** Calls `use` with a copy of `given`, and overwrites every part of that copy as soon as the call returns. */
 function thenSpoil<Given extends object, T>(given: Given, use: (given: Given) => T): T {
@@ -83,11 +83,11 @@ test("half of a surrogate pair is refused, and nothing of its batch is sent", as
   t.is((await ledger.send("CreateAccount \ud83e\uded6")).index, 1);
 });
 
-testWithoutToken("a signing ledger copies its genesis and signer, and refuses half of a surrogate pair", async (t) => {
-  const { url, cluster } = await gatewayTo(t, ["honest"]);
+test.serial("a signing ledger copies its genesis and signer, and refuses half of a surrogate pair", async (t) => {
+  const { url, cluster, token } = await gatewayTo(t, ["honest"]);
   const engine = await loadEngine("openssl");
   const sign = async (message: Uint8Array) => engine.sign(message, cluster.clientKey.secretSeed);
-  const options = { signer: { client: testClient, sign }, genesis: JSON.parse(renderGenesis(cluster.genesis)) };
+  const options = { token, signer: { client: testClient, sign }, genesis: JSON.parse(renderGenesis(cluster.genesis)) };
   const ledger = openLedger(url(), options);
   spoil(options);
   // Without a signal, the SDK gives up after a minute.

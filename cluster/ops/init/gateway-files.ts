@@ -58,19 +58,20 @@ export function writeGateway(
   flag: "w" | "wx" = "wx",
 ): void {
   const folder = dirname(file);
+  const needsToken = !knowsUsers();
   const config: GatewayConfig = {
     gateway: {
       client: relative(folder, client),
       data: "data",
       hosts: [],
       origins: [],
-      ...(!knowsUsers() && { tokenFile: "token" }),
+      ...(needsToken && { tokenFile: "token" }),
       ...more,
       ...applicationSetting({ application }),
     },
     node: [...http].flatMap(([id, url]) => (parseHttpAddress(url).ok ? [{ id, http: url }] : [])),
   };
   mkdirSync(folder, { mode: 0o700, recursive: flag === "w" });
-  if (!knowsUsers()) writeToken(join(folder, "token"));
+  if (needsToken) writeToken(join(folder, "token"));
   writeFileSync(join(folder, "config.toml"), renderGatewayConfig(config), { flag });
 }

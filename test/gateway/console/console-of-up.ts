@@ -6,6 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { temporaryFolder } from "../../cli/juno-process.ts";
 import { junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
 import { eventually } from "../../eventually.ts";
+import { headersOf } from "../token-of.ts";
 import { executablePath, launchChromium, newPage } from "./launch-chromium.ts";
 
 export type ConsoleOfUp = {
@@ -31,17 +32,22 @@ export async function openConsoleOfUp(stack: AsyncDisposableStack, env: NodeJS.P
   });
   let shown = "";
   up.stderr.on("data", (data) => (shown += data));
-  const url = await eventually(
+  const link = await eventually(
     () => `the page's address in: ${shown}`,
     () => /In a browser: (\S+)/.exec(shown)?.[1],
   );
-  await eventually("the gateway", async () => (await fetch(`${url}/v1/accounts`).catch(() => undefined))?.ok);
+  const url = new URL(link).origin;
+  const headers = headersOf(dir);
+  await eventually(
+    "the gateway",
+    async () => (await fetch(`${url}/v1/accounts`, { headers }).catch(() => undefined))?.ok,
+  );
   const errors: string[] = [];
   if (executablePath === "") return { dir, url, errors };
   const browser = stack.use(await launchChromium());
   const page = await newPage(browser, { viewport: { width: 360, height: 800 } });
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   page.on("pageerror", (error) => errors.push(String(error)));
-  await page.goto(url);
+  await page.goto(link);
   return { dir, url, errors, browser, page };
 }
