@@ -1,5 +1,6 @@
 /** The seller's service. It talks to the seller's own gateway, and decides whose commands it relays: browsers never reach the gateway. */
 import { hash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
@@ -7,7 +8,10 @@ import { openLedger, Refused, readSignedCall, type SignedFile } from "juno-bft/h
 import { money } from "./money.ts";
 import { shop } from "./shop.ts";
 
-const ledger = openLedger(process.env.GATEWAY ?? "http://localhost:10300");
+// A gateway that needs a token has it in this file.
+const tokenFile = process.env.TOKEN_FILE ?? "juno-data/gateway/token";
+const options = existsSync(tokenFile) ? { token: await readFile(tokenFile, "utf8") } : {};
+const ledger = openLedger(process.env.GATEWAY ?? "http://localhost:10300", options);
 const [store, bank] = [ledger.contract(shop), ledger.contract(money)];
 const genesis = await ledger.genesis();
 const seller = await ledger.principal();

@@ -9,12 +9,17 @@ import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Iterator
+from pathlib import Path
 
 GATEWAY = os.environ.get("GATEWAY", "http://localhost:10300")
+# A gateway that needs a token has it in this file.
+TOKEN_FILE = Path(os.environ.get("TOKEN_FILE", "juno-data/gateway/token"))
 
 
 def ask(request: urllib.request.Request) -> dict:
     """Repeats a request until the gateway has decided. A broken connection or a 5xx decides nothing."""
+    if TOKEN_FILE.exists():
+        request.add_header("Authorization", f"Bearer {TOKEN_FILE.read_text().strip()}")
     while True:
         try:
             with urllib.request.urlopen(request, timeout=60) as answer:

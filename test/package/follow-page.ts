@@ -47,7 +47,9 @@ export async function follow(
   t.not(steps.length, 0);
   for (const step of steps) {
     const [command = "", ...lines] = step.trim().split(/(?<!\\)\n/);
+    const [, variable] = /^export (\w+)=/.exec(command) ?? [];
     if (command.startsWith("cd ")) reader.folder = join(reader.folder, command.slice(3));
+    else if (variable !== undefined) reader.env[variable] = await run(reader, `${command}; printf %s "$${variable}"`);
     else if (command.endsWith(" &")) {
       const options = { cwd: reader.folder, env: reader.env, stdio: "ignore" } as const;
       reader.running.push(spawn("sh", ["-c", `exec ${reader.adapt(command.slice(0, -2))}`], options));

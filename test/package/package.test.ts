@@ -20,6 +20,7 @@ import { mostlyIdle } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
+import { tokenOf } from "../gateway/token-of.ts";
 import { untilGateway } from "../pages/reader.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, run, stopAll } from "./follow-page.ts";
@@ -178,7 +179,7 @@ withBrowser("sells to a browser's own key, with a receipt that is checked offlin
 });
 
 withNginx("serves the console behind nginx, with TLS and a token, under a path", async (t) => {
-  const ledger = openLedger(env.GATEWAY);
+  const ledger = openLedger(env.GATEWAY, { token: tokenOf(join(config, "../..")) });
   const seller = principalOf((await ledger.genesis()).clients.at(-1)?.publicKey ?? "");
   t.is((await ledger.entries(1))[0]?.command, "rules 7");
   for (let i = 0; i < 20; i++)
@@ -187,21 +188,24 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
       command: "offer",
       args: { seller, item: `<b>item</b> ${i}`, price: 1 },
     });
-  // The shop has no token.
+  // The shop does not have the new token.
   await stopAll({ ...reader, running: reader.running.splice(1) });
 
   const recipe = (language: string) => blocksOf(join(own, "docs/operating/deploying.md"), language).join("");
   const token = "0123456789abcdef".repeat(4);
   writeFileSync(
     config,
-    readFileSync(config, "utf8").replace("hosts = []\n", "").replace("[gateway]\n", recipe("toml")),
+    readFileSync(config, "utf8")
+      .replaceAll(/^(hosts|tokenFile) = .*\n/gm, "")
+      .replace("[gateway]\n", recipe("toml")),
   );
   writeFileSync(join(config, "../token"), `${token}\n`, { mode: 0o600 });
   // `juno up` starts it again.
   process.kill(Number(/"pid":(\d+)/.exec(readFileSync(join(config, "../gateway.log"), "utf8"))?.[1]), "SIGKILL");
   await eventually("the gateway to ask for its token", async () => {
     const answer = await fetch(`${env.GATEWAY}/v1/accounts`).catch(() => undefined);
-    return answer?.status === 401 || undefined;
+    // Without `hosts`, a refusal would name the token's file.
+    return (answer?.status === 401 && (await answer.text()).includes("setting tokenFile")) || undefined;
   });
   await clusterIsUp();
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=books.example -keyout books.key -out books.crt";

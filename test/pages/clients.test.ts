@@ -9,6 +9,7 @@ import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
+import { headersOf } from "../gateway/token-of.ts";
 import { blocksOf, follow, run, stopAll } from "../package/follow-page.ts";
 import { ask, read } from "./operator.ts";
 import { dismiss, newReader, untilAnswers, untilGateway } from "./reader.ts";
@@ -30,7 +31,7 @@ test.after.always(() => dismiss(reader));
 
 const needing = (tool: string) => (findProgram(tool) === undefined ? test.serial.skip : test.serial);
 const save = (file: string, text: string) => writeFileSync(join(reader.folder, file), text);
-const ledger = () => openLedger(reader.env.GATEWAY ?? "");
+const ledger = () => openLedger(reader.env.GATEWAY ?? "", { token: reader.env.TOKEN });
 const blocks = (page: string, heading?: string, language = "console") =>
   blocksOf(join(checkout, `docs/${page}.md`), language, heading);
 const program = (page: string, heading: string, language: string) =>
@@ -78,6 +79,7 @@ test.serial("starts the shop as its README says, and sells tea", async (t) => {
     await untilGateway(reader);
   }
   await stopAll(reader);
+  await follow(t, reader, blocks("clients/http", "Tokens"));
   await ledger().send({ module: "std/money", command: 'issue(Unit(@client2, "EUR"), main(@client2), 4)' });
   await ledger().send({ module: "shop", command: 'buy(@client2, @client2, id(0x"17"), "Tea", 4, "", 0x"")' });
 });
@@ -94,6 +96,8 @@ needing("python3")("HTTP: the programs in Python (needs python3)", async (t) => 
   t.is(await run(reader, "python3 send.py"), 'Created Account: "Python"\n');
   save("follow.py", example("follow.py"));
   await untilPrinted(t, "python3 follow.py", /^\d+ CreateAccount Python$/m);
+  save("refused.py", example("follow.py").replace("last + 1", "'nothing'"));
+  t.regex(await run(reader, "python3 refused.py # exits with 1"), /^The gateway refuses: .*\bfrom\b/);
 });
 
 needing("go")("HTTP: the program in Go (needs go)", async (t) => {
@@ -128,7 +132,8 @@ test.serial("values: issues money to a name, which pays with the JSON of the pag
     .replaceAll("USD", JSON.stringify(payment.u))
     .replaceAll("ANN", JSON.stringify(payment.to))
     .replaceAll("BOB", JSON.stringify(payment.from));
-  const answer = await fetch(`${reader.env.GATEWAY}/v1/commands`, { method: "POST", body });
+  const headers = headersOf(join(reader.folder, "juno-data"));
+  const answer = await fetch(`${reader.env.GATEWAY}/v1/commands`, { method: "POST", headers, body });
   t.regex(await answer.text(), /"amount":"470"/);
 });
 
