@@ -3,6 +3,7 @@ import { type SpawnOptions, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
+import { knowsUsers } from "../config/gateway-token.ts";
 import { findProgram } from "../test/find-program.ts";
 import { cases } from "../test/search-size.ts";
 import { condenseOutput } from "../test/together/condense-output.ts";
@@ -15,6 +16,7 @@ import {
   stressCopies,
   usage,
 } from "../test/together/run-arguments.ts";
+import { filesWithoutTokens } from "../test/together/selection.ts";
 import { type Deadlines, type WatchedRun, watchRun } from "../test/together/watch-run.ts";
 
 const progressMs = 15_000;
@@ -36,6 +38,14 @@ function barePath(folder: string): string {
   return [resolve("node_modules/.bin"), folder].join(delimiter);
 }
 
+/** As on a Mac, its path has 48 characters, and leads through a symbolic link to a longer one. */
+function macTemporaryFolder(folder: string): string {
+  const link = join(folder, "T").padEnd(48, "T");
+  mkdirSync(`${link}-private`);
+  symlinkSync(`${link}-private`, link);
+  return `${link}/`;
+}
+
 async function runTier(run: RunArguments): Promise<boolean> {
   const { selection, files, flags } = run;
   if (selection.areas !== undefined) console.log(`Areas of the system tier: ${selection.areas.join(", ") || "none"}`);
@@ -44,12 +54,16 @@ async function runTier(run: RunArguments): Promise<boolean> {
   const cpuBeforeMs = cpuMs();
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
   const JUNO_TESTS = files.length > 0 && selection.tier === "quick" ? "files" : selection.tier;
+  const needsTokens = flags["other-machine"] || !knowsUsers();
+  const skipped = needsTokens && files.length === 0 ? filesWithoutTokens(selection) : [];
+  for (const file of skipped) console.log(`Skipped ${file}: it needs a gateway without a token, so Linux outside WSL.`);
   const env = {
     ...process.env,
     PATH: flags.bare ? barePath(join(folder.path, "bin")) : process.env.PATH,
     JUNO_TESTS,
-    TEST_SELECTION: files.length > 0 ? "" : JSON.stringify(selection),
+    TEST_SELECTION: files.length > 0 ? "" : JSON.stringify({ ...selection, skipped }),
     TEST_OTHER_MACHINE: flags["other-machine"] ? "1" : "",
+    ...(flags["other-machine"] && { TMPDIR: macTemporaryFolder(folder.path) }),
   };
   const options = { env, stdio: "inherit" } as const;
   if (spawnSync(process.execPath, ["scripts/warm-cache.ts"], options).status !== 0) return false;
@@ -76,7 +90,8 @@ async function runTier(run: RunArguments): Promise<boolean> {
   console.log(`The run took ${Math.round(process.uptime())} s, and ${Math.round(totalMs / 1000)} s of processor time.`);
   for (const flaw of runs.flatMap((copy) => copy.flaws)) console.log(`FAILED: ${flaw}`);
   if (flags.stress) console.log(`${passedCount} of ${copies} copies passed.`);
-  if (JUNO_TESTS === "quick") console.log("These were the quick tests. For the other tiers: ./scripts/test.sh --help");
+  if (JUNO_TESTS === "quick" && !selection.onlyGateways)
+    console.log("These were the quick tests. For the other tiers: ./scripts/test.sh --help");
   if (failedFiles.length > 0) console.log(`To repeat what failed: ${repeatCommand(run, process.env, failedFiles)}`);
   return passedCount === copies;
 }

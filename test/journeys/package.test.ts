@@ -17,7 +17,7 @@ import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
 import { blocksOf, follow, type Reader, stopAll } from "../package/follow-page.ts";
 import { installPackage } from "../package/installed-package.ts";
-import { newcomer, packageEnv } from "../package/newcomer.ts";
+import { asOnMac, newcomer, packageEnv } from "../package/newcomer.ts";
 import { untilGateway } from "../pages/reader.ts";
 
 const execute = promisify(execFile);
@@ -100,7 +100,7 @@ test.serial("says in one line which Node.js it needs", (t) => {
   t.is(tooOldNode("100.0.0"), undefined);
 });
 
-test.serial("runs the commands of Getting started", async (t) => {
+test.serial("runs the commands of Getting started, as on a Mac", async (t) => {
   const person = patientNewcomer(t, "started");
   // The README's test runs the package's `up`. This is the checkout's, from its source.
   const adapt = (command: string) => person.adapt(command).replace(/".*" up /, `"${junoEntry}" up `);
@@ -108,10 +108,11 @@ test.serial("runs the commands of Getting started", async (t) => {
     await untilGateway(person);
     await untilAllAnswer(person);
   });
+  t.regex(person.env.TOKEN ?? "", /^[\da-f]{64}$/);
   t.deepEqual(await stopAll(person), [0]);
 });
 
-test.serial("runs the README's contract", async (t) => {
+test.serial("runs the README's contract, as on a Mac", async (t) => {
   const person = patientNewcomer(t, "readme");
   const page = join(own, "README.md");
   const [starting = "", ...rest] = blocksOf(page, "console");
@@ -121,19 +122,19 @@ test.serial("runs the README's contract", async (t) => {
   await follow(t, person, rest);
 });
 
-/** Stands in for `curl -s -d BODY URL`, since the gate needs no curl. */
-const post = `node -e 'fetch(process.argv[2], { method: "POST", body: process.argv[1] }).then((answer) => answer.text()).then(console.log)'`;
+/** Stands in for `curl -s -H HEADER -d BODY URL`, since the gate needs no curl. */
+const post = `node -e 'const [, header, , body, url] = process.argv; fetch(url, { method: "POST", headers: [header.split(": ")], body }).then((answer) => answer.text()).then(console.log)'`;
 
-/** A newcomer whose commands wait for as long as they can. */
+/** A newcomer on a Mac, whose commands wait for as long as they can. The other journeys have Linux's gateway without a token. */
 function patientNewcomer(t: ExecutionContext, name: string): Reader {
   const person = newcomer(t, installed, name);
-  Object.assign(person.env, patient);
+  Object.assign(person.env, patient, { NODE_OPTIONS: asOnMac });
   const adapt = (command: string) =>
     person.adapt(
       command
         .replace(/juno\.sh (send|status|down|contract publish)\b/, "$& --timeout 0")
         .replace(/\S+\/v1\/commands$/, `'$&?wait=${waitMax}'`)
-        .replace("curl -s -d", (curl) => (findProgram("curl") === undefined ? post : curl)),
+        .replace("curl -s -H", (curl) => (findProgram("curl") === undefined ? post : curl)),
     );
   return { ...person, adapt };
 }

@@ -11,6 +11,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clientsEntries } from "../e2e/clients-entries.ts";
 import { clusterOf, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
+import { headersOf } from "../gateway/token-of.ts";
 
 const all = [0, 1, 2, 3];
 const scale = patient.JUNO_CONSENSUS_TIMEOUT_SCALE;
@@ -40,7 +41,8 @@ test("nodes share processes, each does all its work, kill -9 loses nothing, and 
   t.deepEqual([second, fourth], [first, third]);
   t.not(first, third);
   t.true((await juno("status")).stdout.includes(`node0 and node1 in ${first}; node2 and node3 in ${third}`));
-  const view = await (await fetch(`${/In a browser: (\S+)/.exec(up.stderr)?.[1]}/v1/cluster`)).text();
+  const [, link] = /In a browser: (\S+)/.exec(up.stderr) ?? [];
+  const view = await (await fetch(new URL("/v1/cluster", link), { headers: headersOf(dir) })).text();
   for (const node of all) t.true(view.includes(`"node${node}"`));
 
   const client = await cluster.client();

@@ -12,6 +12,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, mostlyIdle, patient } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { settled } from "../gateway/settled.ts";
+import { tokenOf } from "../gateway/token-of.ts";
 import { continueCluster } from "../upgrades/continue-cluster.ts";
 import { junoIn } from "../upgrades/programs.ts";
 import { lastRelease } from "../upgrades/releases.ts";
@@ -62,7 +63,10 @@ test.serial(
     const juno = (...args: string[]) => junoIn(dir, t, 0, ...args, "--timeout", "0");
     const url = await continueCluster(t, dir);
     t.regex(await juno("rules"), new RegExp(`^rules ${lastRelease.rules} are in force`));
-    t.deepEqual((await settled(`${url}/v1/members`)).members, JSON.parse(read(dir, "members.json")).members);
+    t.deepEqual(
+      (await settled(`${url}/v1/members`, tokenOf(dir))).members,
+      JSON.parse(read(dir, "members.json")).members,
+    );
 
     // The third key of client0 stands for the principal of its first one, as the second did.
     await juno("keys", "rotate", "client0");

@@ -1,12 +1,25 @@
 /**
- * Loaded into each process and thread by `./scripts/test.sh --other-machine`. To Node.js programs, the machine then has 16 processors, no
- * /proc or /sys, and 127.0.0.1 as its only IPv4 loopback address, like a large Mac.
- *
- * Linux's list of sockets stays, since gateways without a token need it. test/e2e/any-system.test.ts covers the token of other systems.
+ * Loaded into each process and thread by `./scripts/test.sh --other-machine`. To Node.js programs, the machine is then a large Mac: the
+ * platform darwin, 16 processors, no /proc, /sys or /dev/shm, 127.0.0.1 as its only IPv4 loopback address, and socket paths of at most
+ * 103 bytes. scripts/run-tests.ts adds a Mac's temporary folder. Other programs, such as `sh` and `curl`, stay as they are.
  */
 const fs = require("node:fs");
 const net = require("node:net");
 const os = require("node:os");
+const { getCallSites } = require("node:util");
+
+/** Installed packages choose their native binaries by the platform, so they get the real one. */
+const realPlatform = process.platform;
+Object.defineProperty(process, "platform", {
+  configurable: true,
+  get() {
+    const [, ...callers] = getCallSites(3, { sourceMap: false });
+    const file = callers.find(({ scriptName }) => scriptName !== "node:os")?.scriptName ?? "";
+    const [, name = "juno-bft"] = /.*\/node_modules\/([^/]+)/.exec(file) ?? [];
+    // The tests' bundles of Juno are in .cache.
+    return name === "juno-bft" || name === ".cache" ? "darwin" : realPlatform;
+  },
+});
 
 const processors = 16;
 const [processor] = os.cpus();
@@ -14,7 +27,7 @@ os.availableParallelism = () => processors;
 os.cpus = () => Array(processors).fill(processor);
 
 const hidden = (path) =>
-  typeof path === "string" && /^\/(proc(?!\/self\/net\/tcp)|sys)(\/|$)/.test(path) ? `/missing${path}` : path;
+  typeof path === "string" && /^\/(proc|sys|dev\/shm)(\/|$)/.test(path) ? `/missing${path}` : path;
 for (const verb of "access exists lstat open opendir readdir readFile readlink stat writeFile".split(" ")) {
   for (const [owner, name] of [
     [fs, verb],
@@ -28,8 +41,13 @@ for (const verb of "access exists lstat open opendir readdir readFile readlink s
   }
 }
 
-/** The error for the arguments of `listen` or `connect`; undefined unless they name another loopback address. */
+const socketPathBytesMax = 103;
+
+/** The error for the arguments of `listen` or `connect`; undefined unless they name another loopback address or a long path. */
 function errorFor(args) {
+  const path = args.flat().map((arg) => arg?.path ?? arg)[0];
+  if (typeof path === "string" && Buffer.byteLength(path) > socketPathBytesMax)
+    return Object.assign(new Error(`EINVAL: invalid argument ${path}`), { code: "EINVAL" });
   const hosts = args.flat().map((arg) => arg?.host ?? arg);
   const host = hosts.find((text) => typeof text === "string" && /^127\.(?!0\.0\.1$)/.test(text));
   return host && Object.assign(new Error(`EADDRNOTAVAIL: address not available ${host}`), { code: "EADDRNOTAVAIL" });

@@ -6,12 +6,16 @@ import { dismiss } from "../pages/reader.ts";
 import type { Reader } from "./follow-page.ts";
 import type { InstalledPackage } from "./installed-package.ts";
 
+/** As NODE_OPTIONS, it makes a reader's machine a Mac. */
+export const asOnMac: string = `--require=${JSON.stringify(join(import.meta.dirname, "../loading/other-machine.cjs"))}`;
+
 /** The environment of a user of the package. It lacks the tests' ways to load code faster. */
 export function packageEnv(home: string): NodeJS.ProcessEnv {
-  const { PATH, PACKAGE_NODE_BIN, TMPDIR, TEST_OWNER, JUNO_PORT_COUNTER } = process.env;
+  const { PATH, PACKAGE_NODE_BIN, TMPDIR, TEST_OWNER, JUNO_PORT_COUNTER, TEST_OTHER_MACHINE } = process.env;
   // With this folder, the package runs on another version of Node than the test.
   const path = [PACKAGE_NODE_BIN, PATH].filter(Boolean).join(":");
-  return { ...mostlyIdle, PATH: path, HOME: home, TMPDIR, TEST_OWNER, JUNO_PORT_COUNTER };
+  const machine = TEST_OTHER_MACHINE ? { NODE_OPTIONS: asOnMac } : {};
+  return { ...mostlyIdle, ...machine, PATH: path, HOME: home, TMPDIR, TEST_OWNER, JUNO_PORT_COUNTER };
 }
 
 /** A reader in an empty folder with the package, who changes commands as Getting started says. Their cluster ends with the test. */

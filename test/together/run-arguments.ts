@@ -10,7 +10,7 @@ const areaNames = Object.keys(areas);
 
 export const stressCopies = 16;
 
-export const usage: string = `Usage: ./scripts/test.sh [--searches | --journeys | --system [AREA ...] | --changed REV | --speed | FILE ...]
+export const usage: string = `Usage: ./scripts/test.sh [--searches | --journeys | --gateways | --system [AREA ...] | --changed REV | --speed | FILE ...]
                          [--stress] [--bare] [--other-machine] [--list] [--times]
 
 Without flags: the quick tests, which need only Node.js and npm. With files: only their tests.
@@ -18,13 +18,14 @@ npm test takes the same arguments. For ava's own flags, such as --match, run npx
 
   --searches          the seeded searches: simulations, liars, generated programs
   --journeys          the few tests with real nodes that every change has to pass
+  --gateways          only the quick tests that use a gateway; the gate repeats them with --other-machine
   --system            all other tests with real nodes or optional programs
   --system AREA ...   only some areas: ${areaNames.join(", ")}
   --changed REV       the areas that your changes since this git revision touch
   --speed             the bounds on time and memory, one file at a time; they need a quiet machine
   --stress FILE       runs ${stressCopies} copies of the file at once, to find a test that fails by chance
   --bare              hides the optional programs, as on a fresh machine
-  --other-machine     imitates 16 processors, no /proc and one loopback address, as on a large Mac
+  --other-machine     imitates a large Mac: darwin, 16 processors, no /proc, and one loopback address
   --list              lists the tests that pass, with their logs, in place of a line of progress
   --times             prints the time that each file took`;
 
@@ -39,6 +40,7 @@ const toggle = { type: "boolean" } as const;
 const options = {
   searches: toggle,
   journeys: toggle,
+  gateways: toggle,
   system: toggle,
   changed: { type: "string" },
   speed: toggle,
@@ -53,7 +55,9 @@ const options = {
 /** Throws an error that says which argument is wrong. */
 export function parseRunArguments(args: readonly string[]): RunArguments {
   const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
-  const tiers = (["searches", "journeys", "system", "changed", "speed"] as const).filter((name) => name in values);
+  const tiers = (["searches", "journeys", "gateways", "system", "changed", "speed"] as const).filter(
+    (name) => name in values,
+  );
   if (tiers.length > 1) throw new Error(`--${tiers.join(" and --")} cannot be combined: run one after the other`);
   const [tier = "quick"] = tiers;
   const { files = [], names = [] } = Object.groupBy(positionals, (word) =>
@@ -67,6 +71,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     throw new Error("Files cannot be combined with areas or --changed");
   if (values.stress && (files.length !== 1 || !existsSync(files[0] ?? "")))
     throw new Error("--stress needs the path of one test file");
+  if (tier === "gateways") return { selection: { tier: "quick", onlyGateways: true }, files, flags: values };
   if (tier === "changed")
     return { selection: { tier: "system", areas: areasTouchedBy(changedSince(values.changed)) }, files, flags: values };
   return { selection: names.length > 0 ? { tier, areas: names } : { tier }, files, flags: values };

@@ -1,7 +1,7 @@
 /** Which test files a run has, and in which order they start. */
 import { globSync } from "node:fs";
 import { sourceOf, withImportedFiles } from "./imported-files.ts";
-import { areas, defaultArea, journeys, searches, speed } from "./tiers.ts";
+import { areas, defaultArea, journeys, searches, sendTokens, speed } from "./tiers.ts";
 
 export const gateTiers = ["quick", "searches", "journeys"] as const;
 
@@ -12,6 +12,10 @@ export type Selection = {
   readonly tier: Tier;
   /** Only the files of these areas of the system tier. */
   readonly areas?: readonly string[];
+  /** Only the files that use a gateway. */
+  readonly onlyGateways?: true;
+  /** Files that cannot run on this system. */
+  readonly skipped?: readonly string[];
 };
 
 /** Set by scripts/run-tests.ts, unless its command line names the files. */
@@ -39,8 +43,11 @@ export function matching(patterns: readonly string[]): string[] {
 const nodeStart =
   /^import \{[^}]*\b(makeCluster|clusterOf|startNode)\b[^}]*\} from "[^"]*\/(cluster-processes|start-node|index)\.ts"/m;
 
-function startsNode(file: string): boolean {
-  return withImportedFiles([file]).some((loaded) => nodeStart.test(sourceOf(loaded)));
+/** The ways to run a gateway or to decide on its token without a node. */
+const gatewayUse = /^import (?!type )[^;]*\/(start-gateway|offline-gateway|up-gateway|gateway-token|own-user)\.ts"/m;
+
+function loadsSource(file: string, pattern: RegExp): boolean {
+  return withImportedFiles([file]).some((loaded) => pattern.test(sourceOf(loaded)));
 }
 
 type Place = { readonly tier: Tier; readonly area?: string };
@@ -60,16 +67,27 @@ function placesByFile(): Map<string, Place> {
   for (const [patterns, place] of lists) for (const file of matching(patterns)) places.getOrInsert(file, place);
   for (const file of matching(["**/*"]))
     places.getOrInsertComputed(file, () =>
-      startsNode(file) ? { tier: "system", area: defaultArea } : { tier: "quick" },
+      loadsSource(file, nodeStart) ? { tier: "system", area: defaultArea } : { tier: "quick" },
     );
   return places;
 }
 
-export function selectFiles({ tier, areas: names }: Selection): string[] {
+export function selectFiles({ tier, areas: names, onlyGateways, skipped = [] }: Selection): string[] {
   return [...placesByFile()]
     .filter(([, place]) => place.tier === tier && (names === undefined || names.includes(place.area ?? "")))
     .map(([file]) => file)
+    .filter((file) => !skipped.includes(file))
+    .filter((file) => !onlyGateways || loadsSource(file, gatewayUse))
     .sort(byStart);
+}
+
+const gatewayCall = /\/v1\/(?!status)|\bopenLedger\(|"--gateway"/;
+
+/** The selected system tests that call a gateway without a token. */
+export function filesWithoutTokens(selection: Selection): string[] {
+  if (selection.tier !== "system") return [];
+  const sending = matching(sendTokens);
+  return selectFiles(selection).filter((file) => !sending.includes(file) && loadsSource(file, gatewayCall));
 }
 
 /** The areas that name one of these paths, or whose tests load one. */

@@ -12,6 +12,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { settled } from "../gateway/settled.ts";
+import { tokenOf } from "../gateway/token-of.ts";
 import { startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -53,7 +54,10 @@ export async function resume(
   const url = await startGateway(dir, t);
   await eventually(url, async () => (await fetch(`${url}/readyz`)).ok);
   for (const { entries } of pages) {
-    const page = await settled(`${url}/v1/entries?from=${entries[0]?.index}&limit=${entries.length}&text=1&typed=1`);
+    const page = await settled(
+      `${url}/v1/entries?from=${entries[0]?.index}&limit=${entries.length}&text=1&typed=1`,
+      tokenOf(dir),
+    );
     t.like(page.entries, entries);
   }
   return url;
