@@ -19,6 +19,7 @@ import { ownerOf } from "./harness/money-accounts.ts";
 import { readNodeSettings } from "./harness/node-settings.ts";
 import { p99MsMaxIn } from "./harness/saturation.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
+import { checkUse } from "./harness/sweep.ts";
 import {
   at,
   preparationOf,
@@ -172,6 +173,7 @@ async function measurePlan(
   { files, name, urls, workload, sizes, steady, p99MsMax }: Plan,
   session: Session,
 ): Promise<Measured> {
+  await checkUse({ workload });
   const size = { nodes: urls.length, workload };
   requireOpenFiles({ ...size, clients: files.length });
   const settings = { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) };

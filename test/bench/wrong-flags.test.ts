@@ -1,14 +1,15 @@
-/** Benchmarks refuse wrong flags with exit code 2, as docs/reference/cli.md promises, and write nothing. */
+/** Benchmarks refuse wrong flags with exit code 2, as docs/reference/cli.md promises, and leave no files. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { availableProcessors } from "../../config/available-processors.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "juno-wrong-flags-"));
 const files = { "empty.mjs": "", "load.mjs": 'export const next = () => "a";', "wrong.toml": "a = 1" };
 for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+// Clusters would have their files there.
+process.env.TMPDIR = folder;
 test.after.always(() => rmSync(folder, { recursive: true }));
 
 /** `@` stands for the folder. */
@@ -39,21 +40,42 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "flood --fault kill --commands 5": /use --seconds instead/,
   "flood --fault kill --down 1": /leave out --down/,
   "flood --fault kill --workload balances": /needs a workload that has commands/,
-  "flood --out @load.mjs/out": /cannot write to/,
-  "flood --no-such-flag": /--no-such-flag/,
+  "flood --out @load.mjs/out": /name another folder with --out/,
+  "flood --quik": /did you mean --quick/,
   "throughput --threads 2 --set verifier.threads=3": /leave out verifier\.threads=3/,
   "hosts --down 2": /use --nodes 7/,
   "recovery --nodes 3": /use --nodes 4 or more/,
   "recovery --set consensus.batchCommandsMax=1,2": /give one value/,
-  [`cores --cores ${availableProcessors() + 1}`]: /--cores/,
+  "first --nodes 65": /nodes: must be a whole number from 1 to 64/,
+  "first --engine fast": /one of \(simd\|sodium\|openssl\|noble\)/,
+  "first --set consensus.batchCommandsMax=5,6": /give one value/,
+  "throughput --nodes 4,4": /must name each value once/,
+  "cores --cores 1024": /--cores 1024: only \d+ may be used here; ask for that many at most/,
+  "check --only keys,kees": /must name some of engines, keys, /,
+  "check --bounds @missing.json": /missing\.json/,
+  "cluster @missing.toml": /missing\.toml/,
+  "compare @a.json @b.json": /a\.json/,
+  "latency --rates 0": /rates: must be a whole number from 1 /,
+  "recovery --fault lie": /must name some of kill, freeze, slow, equivocate, /,
+  "recovery --fault forge --set log.keepEntries=1000000": /leave out log.keepEntries/,
+  "flood --every 1": /every: must be a whole number from 10 /,
+  "flood --fault forge --nodes 4,3": /use --nodes 4 or more/,
+  "flood --fault forge --seconds 4": /use --seconds 5 or more/,
+  "flood --fault censor --application store.mjs": /leave it out of --fault/,
+  "flood --set consensus.batchCommandMax=5": /did you mean .*batchCommandsMax/,
+  "flood --workload money --payload 9": /have a fixed size/,
+  "micro --sizes 9000": /8192/,
+  "hopper --accounts 1": /accounts: must be a whole number from 2 /,
+  frist: /did you mean `first`/,
   "all --only flood,latency --set nonsense": /write KEY=VALUE/,
 };
 
 for (const [line, reason] of Object.entries(refusals))
   test.serial(`bench ${line}`, async (t) => {
-    const words = (line.includes("--out") ? line : `${line} --out @out`).split(" ");
-    const { code, stderr } = await runJunoHere(["bench", ...words.map((word) => word.replace("@", `${folder}/`))]);
+    const words = line.split(" ").map((word) => word.replace("@", `${folder}/`));
+    const { code, stdout, stderr } = await runJunoHere(["bench", ...words]);
     t.regex(stderr, reason);
     t.is(code, 2);
+    t.is(stdout, "");
     t.deepEqual(readdirSync(folder), Object.keys(files));
   });

@@ -163,13 +163,13 @@ test.serial("cluster: steady queries, a workload's mistakes, and Ctrl-C", async 
     ["export const next = () => 7", "next: must return a text"],
     ["export const next = () => { throw new Error('empty') }", "next: empty (line 1)"],
     ["export const next = () => '', setup = ({ publish }) => publish('lost.hop')", "setup: ENOENT"],
-    ["export const nxet = 1", "must export a function next"],
+    ["export const nxet = 1", "must export a function next", 2],
   ] as const;
-  for (const [i, [source, reason]] of mistakes.entries()) {
+  for (const [i, [source, reason, expected = 1]] of mistakes.entries()) {
     const file = join(folders.temporary, `load${i}.mjs`);
     writeFileSync(file, source);
     const { code, stderr } = await runBenchHere(folders, [...args, "--workload", file, "--rates", "5"]);
-    t.true(code === 1 && stderr.includes(`load${i}.mjs: ${reason}`), stderr);
+    t.true(code === expected && stderr.includes(`load${i}.mjs: ${reason}`), stderr);
     t.false(existsSync(folders.out), "nothing was counted");
   }
   const steady = await runBenchHere(folders, [...args, ..."--workload balances --accounts 10 --rates 20".split(" ")]);

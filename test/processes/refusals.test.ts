@@ -137,7 +137,7 @@ for (const [line, other] of [
     const { path, remove } = temporaryFolder();
     t.teardown(remove);
     const { code, stderr } = await runJunoHere(["bench", ...line.split(" "), "--processes", "auto", "--out", path]);
-    t.is(code, 1);
+    t.is(code, 2);
     t.regex(stderr, new RegExp(`^\\w+: .+; leave out ${other} or --processes\n$`));
     t.deepEqual(readdirSync(path), []);
   });
