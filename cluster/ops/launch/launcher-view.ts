@@ -8,7 +8,7 @@ import type { StatusRow } from "../../status/status-table.ts";
 import { statusWarnings, type Warnings } from "../../status/status-warnings.ts";
 import { childLog } from "./child-log.ts";
 import { screenLines } from "./cluster-screen.ts";
-import { type LiveScreen, liveScreen, type Terminal, tableHeight } from "./live-screen.ts";
+import { type LiveScreen, liveScreen, type Terminal, tableHeight, wrappedRows } from "./live-screen.ts";
 import type { Watched } from "./node-polling.ts";
 import { startProgressOf, stepsOfStart } from "./start-progress.ts";
 
@@ -74,8 +74,10 @@ function terminalView({ names, stdout, pinned = [] }: ViewOptions): View {
           ? "Stopping; a second Ctrl-C kills."
           : `${works ? `${readyText} ` : ""}Ctrl-C stops all nodes.`;
         const head = [...(ending ? [] : pinned), ...progress];
-        const room = { width: (stdout.columns ?? 80) - 1, height: tableHeight(stdout.rows ?? 24), colour };
-        screen.table(screenLines({ head, rows, warnings, foot: [roster, numbers, hint] }, room));
+        const columns = stdout.columns ?? 80;
+        const height = tableHeight((stdout.rows ?? 24) - wrappedRows(pinned, columns));
+        const room = { width: columns - 1, height, colour };
+        screen.table(screenLines({ head, rows, warnings, foot: [roster, numbers, hint] }, room), pinned);
       };
       draw();
     },

@@ -11,8 +11,8 @@ export type Terminal = {
 export type LiveScreen = {
   /** Adds lines above the table; they appear with the next draw, at most `drawMs` later. */
   readonly log: (text: string) => void;
-  /** Replaces the table. */
-  readonly table: (lines: readonly string[]) => void;
+  /** Replaces the table. Its lines are cut at the screen's edge, except those in `whole`, which people copy. */
+  readonly table: (lines: readonly string[], whole?: readonly string[]) => void;
   /** Draws for the last time; the table stays as it is. */
   readonly close: () => void;
 };
@@ -23,14 +23,21 @@ const drawMs = 40;
 export function liveScreen(terminal: Terminal): LiveScreen {
   let logs = "";
   let lines: readonly string[] = [];
+  let whole: readonly string[] = [];
   let drawn = 0;
   let timer: NodeJS.Timeout | undefined;
   function draw(): void {
     clearTimeout(timer);
     timer = undefined;
-    const shown = linesFor(lines, terminal.columns ?? 80, terminal.rows ?? 24);
+    const { columns = 80, rows = 24 } = terminal;
+    const shown = linesFor(lines, columns, rows, whole);
     terminal.write(frame(drawn, logs, shown));
-    drawn = shown.length;
+    drawn =
+      shown.length +
+      wrappedRows(
+        shown.filter((line) => whole.includes(line.trimEnd())),
+        columns,
+      );
     logs = "";
   }
   return {
@@ -38,8 +45,9 @@ export function liveScreen(terminal: Terminal): LiveScreen {
       logs += text;
       timer ??= setTimeout(draw, drawMs);
     },
-    table: (next) => {
+    table: (next, nextWhole = []) => {
       lines = next;
+      whole = nextWhole;
       timer ??= setTimeout(draw, drawMs);
     },
     close: draw,
@@ -62,13 +70,28 @@ export function tableHeight(rows: number): number {
   return Math.max(1, rows - 2);
 }
 
+/** The further rows that these lines take if they are not cut. */
+export function wrappedRows(lines: readonly string[], columns: number): number {
+  return lines.reduce((sum, line) => sum + Math.floor(line.length / Math.max(columns, 1)), 0);
+}
+
 /** Cuts lines so that they do not wrap, and leaves lines out so that the whole table fits on the screen. */
-export function linesFor(lines: readonly string[], columns: number, rows: number): readonly string[] {
+export function linesFor(
+  lines: readonly string[],
+  columns: number,
+  rows: number,
+  whole: readonly string[] = [],
+): readonly string[] {
   const max = tableHeight(rows);
   const shown =
     lines.length <= max ? lines : [...lines.slice(0, max - 1), `... and ${lines.length - max + 1} more lines`];
   // A line as wide as the terminal would wrap on some.
-  return shown.map((line) => cut(line, columns - 1));
+  return shown.map((line) => (whole.includes(line) ? uncut(line, columns) : cut(line, columns - 1)));
+}
+
+/** Terminals differ in whether a line that ends at the edge wraps, and a space settles that. */
+function uncut(line: string, columns: number): string {
+  return line.length % columns === 0 ? `${line} ` : line;
 }
 
 function cut(line: string, columns: number): string {

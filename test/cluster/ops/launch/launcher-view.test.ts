@@ -209,6 +209,23 @@ test("the console's address stays on the screen after many log lines, even if th
   t.false(screen().includes(pinned[0] ?? ""), "a cluster that stops has no console");
 });
 
+test("a link with a token is not cut at the screen's edge, and the next draw replaces all of its rows", async (t) => {
+  const node = await watchedNode(t, "node0");
+  const link = `In a browser: http://127.0.0.1:10300/#token=${"a".repeat(64)}`;
+  for (const columns of [80, link.length, link.length + 1]) {
+    const { shown, stdout } = view({ columns, rows: 24 }, { NO_COLOR: "1" }, 10_000, [link]);
+    shown.watch(Array(50).fill(node), false);
+    shown.close();
+    const first = stdout.text();
+    t.true(first.includes(link));
+    const lines = stripVTControlCharacters(first).replaceAll("\r", "").split("\n").slice(0, -1);
+    const rows = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / columns)), 0);
+    t.is(rows, 22);
+    shown.close();
+    t.true(stdout.text().slice(first.length).includes(`\u001b[${rows}A`));
+  }
+});
+
 test("NO_COLOR is honoured, where it is not empty", (t) => {
   const coloured = (env: Record<string, string>) => {
     const { shown, stdout } = view({ columns: 80, rows: 24 }, env);
