@@ -112,7 +112,8 @@ const genesis = JSON.parse(readFileSync("juno-data/genesis.json", "utf8"));`;
 
 test.serial("HTTP: the programs in JavaScript", async (t) => {
   const withKey = `import { createPrivateKey } from "node:crypto";
-const key = createPrivateKey(readFileSync("juno-data/client0/key.pem")).toCryptoKey("Ed25519", false, ["sign"]);`;
+const key = createPrivateKey(readFileSync("juno-data/client0/key.pem")).toCryptoKey("Ed25519", false, ["sign"]);
+const token = process.env.TOKEN;`;
   const signing = program("clients/http", "Without trust in the gateway", "ts");
   t.is(await runModule(withGenesis, withKey, signing, "console.log(text);"), 'Created Account: "Bob"\n');
   save("follow.mjs", program("clients/http", "Programs", "js"));
