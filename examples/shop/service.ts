@@ -8,9 +8,11 @@ import { openLedger, Refused, readSignedCall, type SignedFile } from "juno-bft/h
 import { money } from "./money.ts";
 import { shop } from "./shop.ts";
 
-// A gateway that needs a token has it in this file.
-const tokenFile = process.env.TOKEN_FILE ?? "juno-data/gateway/token";
-const options = existsSync(tokenFile) ? { token: await readFile(tokenFile, "utf8") } : {};
+// The local gateway has its token in this file, if it needs one. No other gateway may get that token.
+const localFile = "juno-data/gateway/token";
+const hasLocalToken = process.env.GATEWAY === undefined && existsSync(localFile);
+const tokenFile = process.env.TOKEN_FILE ?? (hasLocalToken ? localFile : undefined);
+const options = tokenFile === undefined ? {} : { token: await readFile(tokenFile, "utf8") };
 const ledger = openLedger(process.env.GATEWAY ?? "http://localhost:10300", options);
 const [store, bank] = [ledger.contract(shop), ledger.contract(money)];
 const genesis = await ledger.genesis();

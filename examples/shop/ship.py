@@ -12,14 +12,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 GATEWAY = os.environ.get("GATEWAY", "http://localhost:10300")
-# A gateway that needs a token has it in this file.
-TOKEN_FILE = Path(os.environ.get("TOKEN_FILE", "juno-data/gateway/token"))
+# The local gateway has its token in this file, if it needs one. No other gateway may get that token.
+LOCAL_FILE = "juno-data/gateway/token"
+HAS_LOCAL_TOKEN = "GATEWAY" not in os.environ and Path(LOCAL_FILE).exists()
+TOKEN_FILE = os.environ.get("TOKEN_FILE", LOCAL_FILE if HAS_LOCAL_TOKEN else None)
 
 
 def ask(request: urllib.request.Request) -> dict:
     """Repeats a request until the gateway has decided. A broken connection or a 5xx decides nothing."""
-    if TOKEN_FILE.exists():
-        request.add_header("Authorization", f"Bearer {TOKEN_FILE.read_text().strip()}")
+    if TOKEN_FILE is not None:
+        request.add_header("Authorization", f"Bearer {Path(TOKEN_FILE).read_text().strip()}")
     while True:
         try:
             with urllib.request.urlopen(request, timeout=60) as answer:

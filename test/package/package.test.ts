@@ -60,6 +60,8 @@ async function clusterIsUp() {
     existsSync(config) ? /^listen = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] : undefined,
   );
   await answers(`${env.GATEWAY}/readyz`);
+  const tokenFile = join(config, "../token");
+  if (existsSync(tokenFile)) reader.env.TOKEN_FILE = tokenFile;
 }
 
 async function openPage(t: ExecutionContext, url: string) {

@@ -2,11 +2,15 @@
  * Follows the pages for clients and the later sections on books, with the shop's cluster. The package's tests follow the
  * pages that begin with an empty folder.
  */
+
+import { once } from "node:events";
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { eventually } from "../eventually.ts";
 import { findProgram } from "../find-program.ts";
 import { headersOf } from "../gateway/token-of.ts";
@@ -83,6 +87,30 @@ test.serial("starts the shop as its README says, and sells tea", async (t) => {
   await ledger().send({ module: "std/money", command: 'issue(Unit(@client2, "EUR"), main(@client2), 4)' });
   await ledger().send({ module: "shop", command: 'buy(@client2, @client2, id(0x"17"), "Tea", 4, "", 0x"")' });
 });
+
+for (const [tool, file] of [
+  ["node", "service.ts"],
+  ["python3", "ship.py"],
+] as const)
+  needing(tool)(`the shop's ${file} sends the local token only to the local gateway (needs ${tool})`, async (t) => {
+    const sent: unknown[] = [];
+    await using server = createServer((request, response) => {
+      sent.push(request.headers.authorization);
+      response.writeHead(400).end("{}");
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${Object(server.address()).port}`;
+    save(`copy-${file}`, read(reader, file).replace("http://localhost:10300", url));
+    const folder = temporaryFolder(t);
+    mkdirSync(join(folder, "juno-data/gateway"), { recursive: true });
+    writeFileSync(join(folder, "juno-data/gateway/token"), "local\n");
+    writeFileSync(join(folder, "other-token"), "other\n");
+    const { GATEWAY, TOKEN_FILE, ...env } = reader.env;
+    const program = `${tool} ${join(reader.folder, `copy-${file}`)} # exits with 1`;
+    for (const variables of ["", `GATEWAY=${url}`, `GATEWAY=${url} TOKEN_FILE=other-token`, "TOKEN_FILE=mistyped"])
+      await run({ ...reader, folder, env }, `${variables} ${program}`);
+    t.deepEqual(sent, ["Bearer local", undefined, "Bearer other"]);
+  });
 
 needing("curl")("HTTP: sends, repeats, reads and follows (needs curl)", async (t) => {
   for (const heading of ["Send a command", "Learn its result", "Learn its result", "Read the state"])

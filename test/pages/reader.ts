@@ -58,6 +58,8 @@ export async function untilGateway(reader: Reader, config = "juno-data/gateway/c
   );
   await untilAnswers(`${url}/readyz`);
   reader.env.GATEWAY = url;
+  const tokenFile = join(dirname(file), "token");
+  if (existsSync(tokenFile)) reader.env.TOKEN_FILE = tokenFile;
   return url;
 }
 
