@@ -67,12 +67,13 @@ export async function exportKubernetes(this: Context, flags: KubernetesFlags): P
     // Its refusals come before any change to the cluster's folder.
     const present = podFiles(layout);
     if (!present.ok) return present;
-    const isSwitch = tls !== false && mayRunPlain(out, present.value);
-    if (isSwitch && tls === undefined) return { ok: false, reason: keepOrSwitch };
+    if (tls === undefined && mayRunPlain(out, present.value)) return { ok: false, reason: keepOrSwitch };
     const pods = tls === false ? plainPods(present.value) : await encryptedPods(this, layout, present);
     if (!pods.ok) return pods;
     const files = kubernetesFiles(manifests(pods.value, image));
-    const next = [...imageSteps(out, image), shareStep(image), ...kubernetesSteps(dir, out, pods.value, isSwitch)];
+    // An earlier export may have changed the folder without being applied, so only the flag tells of a switch.
+    const steps = kubernetesSteps(dir, out, pods.value, tls === true);
+    const next = [...imageSteps(out, image), shareStep(image), ...steps];
     return { ok: true, value: { files, next } };
   });
 }

@@ -137,7 +137,8 @@ for (const sign of ["an earlier export", "a removed marker"])
     t.deepEqual(allFiles(), before);
     t.notRegex(await exported(0, "--no-tls"), /TLS|delete pod/);
     t.false(existsSync(at("node0/tls")));
-    t.regex(await exported(0, "--tls"), /-k \S+\n +kubectl delete pod -l app\.kubernetes\.io\/name=juno\n/);
+    for (const _ of ["first", "again"])
+      t.regex(await exported(0, "--tls"), /-k \S+\n +kubectl delete pod -l app\.kubernetes\.io\/name=juno\n/);
     t.notRegex(await exported(0), /delete pod/);
   });
 
