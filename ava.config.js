@@ -1,4 +1,4 @@
-import { availableParallelism, tmpdir, userInfo } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { entryFiles } from "./test/together/groups.ts";
@@ -17,7 +17,7 @@ const hooks = [
 
 /** Test files and the processes that they start load faster with these. scripts/warm-cache.ts fills the cache. */
 const environmentVariables = {
-  JUNO_PORT_COUNTER: join(tmpdir(), `juno-test-ports-${userInfo().uid}`),
+  JUNO_PORT_COUNTER: join(tmpdir(), `juno-test-ports-${process.getuid?.()}`),
   NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? pathOf("node_modules/.cache/compiled"),
   NODE_OPTIONS: [
     process.env.NODE_OPTIONS ?? "",

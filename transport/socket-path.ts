@@ -1,7 +1,7 @@
 /** Replaces the path of a Unix socket if it is too long for the system. */
 import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ipcPathBytesMax, pathTooLong } from "./ipc-path.ts";
 
@@ -11,7 +11,8 @@ import { ipcPathBytesMax, pathTooLong } from "./ipc-path.ts";
  */
 export function socketPath(path: string): string {
   if (!pathTooLong(path)) return path;
-  const { uid } = userInfo();
+  // `userInfo` throws for a user without a name, as in many containers.
+  const uid = process.geteuid?.();
   const folder = join(tmpdir(), `juno-${uid}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const { mode, uid: owner } = lstatSync(folder);

@@ -1,8 +1,7 @@
 /** Small parts of the transport. */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import type { LookupAddress } from "node:dns";
 import { chmodSync, mkdirSync, statSync, symlinkSync } from "node:fs";
-import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
@@ -139,14 +138,14 @@ test.serial("a longer one gets a short stand-in, always the same, in a folder of
   t.is(socketPath(a), short);
   t.not(socketPath(b), short);
   t.false(pathTooLong(short));
-  t.is(dirname(short), join(tmp, `juno-${userInfo().uid}`));
+  t.is(dirname(short), join(tmp, `juno-${process.geteuid()}`));
   t.is(statSync(dirname(short)).mode & 0o777, 0o700);
 });
 
 test.serial("a folder that others may use, or a link in its place, is refused with the remedy", (t) => {
   const tmp = temporaryFolder(t);
   process.env.TMPDIR = tmp;
-  const folder = join(tmp, `juno-${userInfo().uid}`);
+  const folder = join(tmp, `juno-${process.geteuid()}`);
   mkdirSync(folder);
   for (const mode of [0o710, 0o701, 0o720, 0o777]) {
     chmodSync(folder, mode);
@@ -155,7 +154,7 @@ test.serial("a folder that others may use, or a link in its place, is refused wi
   const other = temporaryFolder(t);
   process.env.TMPDIR = other;
   chmodSync(folder, 0o700);
-  symlinkSync(folder, join(other, `juno-${userInfo().uid}`));
+  symlinkSync(folder, join(other, `juno-${process.geteuid()}`));
   t.throws(() => socketPath(ofBytes(200)), { message: /is open to others; remove it, or set TMPDIR$/ });
 });
 
@@ -164,4 +163,14 @@ test.serial("a temporary folder that is itself too long is refused with the reme
   t.throws(() => socketPath(ofBytes(200)), {
     message: new RegExp(`is longer than ${ipcPathBytesMax} bytes; set TMPDIR to a shorter folder$`),
   });
+});
+
+(process.geteuid?.() === 0 ? test : test.skip)("a user without a name gets a short path too (needs root)", (t) => {
+  const program = `const { socketPath } = await import("${new URL("../../transport/socket-path.ts", import.meta.url)}");
+    process.seteuid(4243);
+    const short = socketPath("/" + "a".repeat(200));
+    process.getBuiltinModule("fs").rmdirSync(process.getBuiltinModule("path").dirname(short));
+    console.log(short);`;
+  const env = { ...process.env, TMPDIR: "/tmp" };
+  t.regex(execFileSync(process.execPath, ["--input-type=module", "--eval", program], { env }).toString(), /juno-4243/);
 });
