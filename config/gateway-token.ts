@@ -19,6 +19,11 @@ export function knowsUsers(): boolean {
   }
 }
 
+/** True if `writeToken` could have made this token. */
+export function isGenerated(token: string): boolean {
+  return /^[0-9a-f]{64}$/.test(token);
+}
+
 /** Writes a new token into a private file, and returns it. Throws an error of one line. */
 export function writeToken(file: string): string {
   const token = randomBytes(32).toString("hex");

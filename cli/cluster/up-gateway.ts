@@ -5,7 +5,7 @@ import { addGateway } from "../../cluster/ops/init/gateway-files.ts";
 import { flawOfListening } from "../../cluster/ops/launch/preflight.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { type GatewayConfig, hasTokens, readGatewayConfig } from "../../config/gateway-config.ts";
-import { knowsUsers } from "../../config/gateway-token.ts";
+import { isGenerated, knowsUsers } from "../../config/gateway-token.ts";
 import { parseHttpAddress } from "../../config/http-address.ts";
 import { shellWord } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -68,8 +68,8 @@ function browserLine({ gateway: { listen, tokenFile } }: GatewayConfig): string 
   return `In a browser: ${token === undefined ? listen : new URL(`#token=${encodeURIComponent(token)}`, listen)}`;
 }
 
-/** Only where the gateway needs it from its own user. Elsewhere the operator has chosen a token, which logs must not get. */
+/** Only a token that Juno has written, where the gateway needs it from its own user. Logs must not get an operator's token. */
 function shownToken(file: string | undefined): string | undefined {
   const token = file === undefined || knowsUsers() ? undefined : readTokenFile(file);
-  return token?.ok ? token.value : undefined;
+  return token?.ok && isGenerated(token.value) ? token.value : undefined;
 }

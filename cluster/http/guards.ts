@@ -1,7 +1,9 @@
 /** The checks of host, origin and token that nodes and gateways share. */
 import { createHash, timingSafeEqual } from "node:crypto";
+import { statSync } from "node:fs";
 import type { IncomingHttpHeaders } from "node:http";
 import { readPrivateFile } from "../../config/files/private-file.ts";
+import { shellWord } from "../../config/juno-command.ts";
 import type { Checked } from "../../wire/types.ts";
 import { tokenCharactersMax } from "./limits.ts";
 
@@ -30,6 +32,11 @@ export function hasToken(token: string, headers: IncomingHttpHeaders): boolean {
 
 /** Refuses a token that no header can carry. */
 export function readTokenFile(file: string): Checked<string> {
+  if (isMissing(file))
+    return {
+      ok: false,
+      reason: `${file}: is missing; correct the path, or make a new token with ${tokenCommand(file)}`,
+    };
   const text = readPrivateFile(file);
   if (!text.ok) return text;
   const token = text.value.trim();
@@ -37,6 +44,22 @@ export function readTokenFile(file: string): Checked<string> {
   return flaw === undefined
     ? { ok: true, value: token }
     : { ok: false, reason: `${file}: ${flaw}; write a long random text into it, such as that of openssl rand -hex 32` };
+}
+
+/** False for a file in a closed folder, whose remedy is another. */
+function isMissing(file: string): boolean {
+  try {
+    return statSync(file, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
+}
+
+/** A command that writes a new token into `file`. */
+export function tokenCommand(file: string): string {
+  return process.platform === "win32"
+    ? `node -e "fs.writeFileSync(process.argv[1], crypto.randomBytes(32).toString('hex'))" ${shellWord(file)}`
+    : `(umask 077; head -c 32 /dev/urandom | base64 > ${shellWord(file)})`;
 }
 
 /** Never quotes the token. */

@@ -3,14 +3,13 @@
 import { existsSync } from "node:fs";
 import type { Logger } from "pino";
 import { formatHttpAddress, httpOff, isLoopback, parseHttpAddress } from "../../config/http-address.ts";
-import { shellWord } from "../../config/juno-command.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { junoVersion } from "../../config/version.ts";
 import type { ReportHealth } from "../status/node-parts.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
 import type { NodeSetup } from "../threads/boot.ts";
-import { readTokenFile } from "./guards.ts";
+import { readTokenFile, tokenCommand } from "./guards.ts";
 
 /** The node works without HTTP, so a failure such as a port in use is only a warning. */
 export async function openHttp(
@@ -48,9 +47,5 @@ export async function openHttp(
 
 function missingTokenText(file: string): string {
   const closed = "without a token, /v1/status is closed, so the console has no figures of this node";
-  const command =
-    process.platform === "win32"
-      ? `node -e "fs.writeFileSync(process.argv[1], crypto.randomBytes(32).toString('hex'))" ${shellWord(file)}`
-      : `(umask 077; head -c 32 /dev/urandom | base64 > ${shellWord(file)})`;
-  return `${closed}; to open it, run ${command} and restart the node`;
+  return `${closed}; to open it, run ${tokenCommand(file)} and restart the node`;
 }

@@ -117,7 +117,10 @@ export async function identify(
   if (shared === undefined && !isNamed) {
     const flaw = await flawWithoutToken(callers, request);
     if (flaw === undefined) return { ...nobody, name: ownUser, scopes: "all", revoked: callers.unnamed.signal };
-    return { code: "no-token", detail: `${flaw}; its operator makes a token with juno gateway token` };
+    return {
+      code: "no-token",
+      detail: `${flaw}; its operator makes a token with juno gateway token, whose --help has an example`,
+    };
   }
   if (shared !== undefined && hasToken(shared.token, headers))
     return { ...nobody, name: "(tokenFile)", scopes: "all", keyPrefix: isNamed ? keyPrefixOf("(tokenFile)") : "" };

@@ -1,5 +1,5 @@
 /** When a gateway needs a token, how it gets one, and what its refusals say. */
-import fs, { readFileSync, statSync, writeFileSync } from "node:fs";
+import fs, { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { dirname, join } from "node:path";
@@ -112,7 +112,13 @@ test.serial("up's curl reads an operator's token from its file, and needs none o
   writeFileSync(tokenFile, 'my "$secret"\n', { mode: 0o600 });
   const shown = await up();
   t.is((await pasted(shown))[1], 'Authorization: Bearer my "$secret"');
-  t.is(shown.includes("secret"), !knowsUsers());
+  t.false(shown.includes("secret"));
+
+  rmSync(tokenFile);
+  const [, remedy] =
+    /^Without the HTTP gateway: .*token: is missing; .* new token with (\(.*\))/.exec(await up()) ?? [];
+  await run({ folder: "/", env: process.env, running: [], adapt: (line) => line }, remedy);
+  t.regex(await up(), /^In a browser: /);
 
   writeFileSync(tokenFile, "");
   t.regex(await up(), /^Without the HTTP gateway: .*token: is empty/);
