@@ -303,7 +303,9 @@ function addRows(
   if (via !== "library") {
     row(titles[via], lateMetric, "ms", percentileMs(figures.late, 99));
     row(titles[via], "answered by the gateway", "commands/s", figures.commandsPerSecond);
-    row(titles[via], "CPU of the gateway per command", "µs", figures.gatewayUsPerCommand);
+    // Only Linux shows it.
+    if (figures.gatewayUsPerCommand > 0)
+      row(titles[via], "CPU of the gateway per command", "µs", figures.gatewayUsPerCommand);
     row(titles[via], "gateway saturated", "0 or 1", saturated);
     row(titles[via], busyMetric, "%", 100 * figures.busy);
     return;

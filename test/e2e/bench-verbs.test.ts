@@ -138,7 +138,8 @@ test.serial("latency", async (t) => {
   for (const way of ["gateway", "gateway with keys"]) {
     t.true(oneOf(rows, "latency by way", `${way}, p50`) <= oneOf(rows, "latency by way", `${way}, p99`));
     // On a busy machine, no answer may come within the one second in which the rate is counted.
-    t.true(oneOf(rows, "CPU of the gateway per command", way) > 0);
+    if (process.platform === "linux") t.true(oneOf(rows, "CPU of the gateway per command", way) > 0);
+    else t.false(rows.some(({ metric }) => metric === "CPU of the gateway per command"));
     t.true(oneOf(rows, "latency by way", `${way}, p50`) < drainMs, "most commands are answered");
   }
 });
