@@ -3,7 +3,6 @@ import { type SpawnOptions, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { knowsUsers } from "../config/gateway-token.ts";
 import { findProgram } from "../test/find-program.ts";
 import { cases } from "../test/search-size.ts";
 import { condenseOutput } from "../test/together/condense-output.ts";
@@ -16,7 +15,6 @@ import {
   stressCopies,
   usage,
 } from "../test/together/run-arguments.ts";
-import { filesWithoutTokens } from "../test/together/selection.ts";
 import { type Deadlines, type WatchedRun, watchRun } from "../test/together/watch-run.ts";
 
 const progressMs = 15_000;
@@ -54,14 +52,11 @@ async function runTier(run: RunArguments): Promise<boolean> {
   const cpuBeforeMs = cpuMs();
   using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
   const JUNO_TESTS = files.length > 0 && selection.tier === "quick" ? "files" : selection.tier;
-  const needsTokens = flags["other-machine"] || !knowsUsers();
-  const skipped = needsTokens && files.length === 0 ? filesWithoutTokens(selection) : [];
-  for (const file of skipped) console.log(`Skipped ${file}: it needs a gateway without a token, so Linux outside WSL.`);
   const env = {
     ...process.env,
     PATH: flags.bare ? barePath(join(folder.path, "bin")) : process.env.PATH,
     JUNO_TESTS,
-    TEST_SELECTION: files.length > 0 ? "" : JSON.stringify({ ...selection, skipped }),
+    TEST_SELECTION: files.length > 0 ? "" : JSON.stringify(selection),
     TEST_OTHER_MACHINE: flags["other-machine"] ? "1" : "",
     ...(flags["other-machine"] && { TMPDIR: macTemporaryFolder(folder.path) }),
   };

@@ -9,6 +9,7 @@ import { bank, bookOpener, textOf } from "./bank-book.ts";
 import { read } from "./read-sheet.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
+import "../gateway/as-own-user.ts";
 
 const running = await startBooks();
 const { dir, at, url, client } = running;

@@ -7,6 +7,7 @@ import { bankHistory, openingCents } from "./bank-histories.ts";
 import { importAsAdvised } from "./follow-advice.ts";
 import { isInvisible, isOrdinary, knowledgeOf } from "./judge-history.ts";
 import { startBooks } from "./running-books.ts";
+import "../gateway/as-own-user.ts";
 
 const openBook = bookOpener(await startBooks());
 

@@ -1,4 +1,5 @@
 /** A founder's command line and gateway keep one book, and people can read what they did. */
+
 import { spawn } from "node:child_process";
 import { createPrivateKey, sign } from "node:crypto";
 import { once } from "node:events";
@@ -15,6 +16,8 @@ import { openLedger, readSignedCall, signCall, withConfiguration } from "../../s
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { oneThread } from "../e2e/cluster-processes.ts";
+import { localSettings } from "../gateway/local-settings.ts";
+import "../gateway/as-own-user.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "juno-"));
 const at = (name: string) => join(dir, name);
@@ -32,7 +35,7 @@ const env = { ...process.env, ...oneThread };
 const node = spawn(process.execPath, [program, "start", "--config", at("north/config.toml")], { env, stdio: "ignore" });
 const ended = once(node, "exit");
 const files = { client: at("north-gateway/config.toml"), data: at("gateway") };
-const settings = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const settings = localSettings(files);
 const gateway = accepted(await startGateway({ gateway: settings, node: [] }, { env: {}, onNote: () => {} }));
 const viaGateway = async (...args: string[]) => (await juno(...args, "--gateway", gateway.url)).stdout;
 const books = (...args: string[]) => viaGateway("books", ...args, "--timeout", "120");

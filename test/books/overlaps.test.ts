@@ -4,6 +4,7 @@ import { type BankBook, bank, bookOpener } from "./bank-book.ts";
 import { importAsAdvised, type Knowledge } from "./follow-advice.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
+import "../gateway/as-own-user.ts";
 
 const running = await startBooks();
 const { books, must } = verbsOf(running);

@@ -18,6 +18,7 @@ import { released } from "../state-machine/released/sources.ts";
 import { posting } from "./read-sheet.ts";
 import { startBooks } from "./running-books.ts";
 import { openByCall, verbsOf } from "./verbs-of.ts";
+import "../gateway/as-own-user.ts";
 
 const running = await startBooks(test.after.always, 4);
 const { dir, at, url, client } = running;

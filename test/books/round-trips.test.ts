@@ -11,6 +11,7 @@ import { seededRuns } from "../search-size.ts";
 import { posting } from "./read-sheet.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
+import "../gateway/as-own-user.ts";
 
 const running = await startBooks();
 const { dir, at, url, client } = running;

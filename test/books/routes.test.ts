@@ -14,6 +14,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { startBooks } from "./running-books.ts";
+import "../gateway/as-own-user.ts";
 
 const { at, client, url, restart, notes, checkpointPast, pruneNode } = await startBooks();
 const books = () => openLedger(url()).books;

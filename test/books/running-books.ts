@@ -1,4 +1,5 @@
 /** A real node with a gateway, which all tests of a file share. Client 0 keeps the books, and client 1 is the gateway's. */
+
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
@@ -11,6 +12,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { moveArchives } from "../e2e/move-archives.ts";
 import { eventually } from "../eventually.ts";
+import { localSettings } from "../gateway/local-settings.ts";
 import { waitingForGateway } from "../gateway/until-entry.ts";
 
 export type RunningBooks = {
@@ -42,7 +44,7 @@ export async function startBooks(
   const notes: string[] = [];
   const start = async () => {
     const files = { client: at("client1/config.toml"), data: at("gateway") };
-    const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+    const own = localSettings(files);
     const onNote = (_: string, text: string) => void notes.push(text);
     return accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote }));
   };

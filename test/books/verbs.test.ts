@@ -1,4 +1,5 @@
 /** `juno books` against a real node and gateway. All tests share one ledger. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import test from "ava";
 import { showAmount } from "../../sdk/decimals.ts";
@@ -6,6 +7,7 @@ import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { eventually } from "../eventually.ts";
+import { tokenFlagsFor } from "../gateway/as-own-user.ts";
 import { startBooks } from "./running-books.ts";
 import { openByCall, verbsOf } from "./verbs-of.ts";
 
@@ -85,7 +87,9 @@ test.serial("an import that is killed and run again posts everything once, in th
   await must("open", "long", "--currency", "USD");
   const { books: reader } = openLedger(url());
   let kill = (_: NodeJS.Signals): void => undefined;
-  const killed = runJuno(wordsOf(["import", "long", file]), { onStart: (given) => (kill = given) });
+  const killed = runJuno(wordsOf(["import", "long", file, ...(await tokenFlagsFor(url()))]), {
+    onStart: (given) => (kill = given),
+  });
   await eventually("the first postings", async () => (await reader.balances("long")).balances[0]);
   kill("SIGKILL");
   await killed;

@@ -19,6 +19,7 @@ import { clusterOf, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { cases } from "../search-size.ts";
 import { filesWith, foundParties, hasText, type Organisation, organisation } from "./three-parties.ts";
+import "../gateway/as-own-user.ts";
 
 /** It stands in every private field. */
 const mark = "Qzxmarkedtext";
@@ -446,7 +447,7 @@ test.serial("an offline party stops only its own deals, and gets them back after
 
 test.serial("deal routes need a token with their own scopes", async (t) => {
   const status = async (token: string | undefined, path: string, body?: object) => {
-    const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+    const headers = { Authorization: token === undefined ? "" : `Bearer ${token}` };
     const sending = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
     return (await fetch(`${north.url}/v1/deals${path}`, { headers, ...sending })).status;
   };

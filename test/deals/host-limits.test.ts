@@ -20,6 +20,7 @@ import { type Answers, listenToPartners } from "../../gateway/deals/partner-serv
 import { erase, write } from "../../gateway/deals/store.ts";
 import { takeStep } from "../../gateway/deals/take-step.ts";
 import { openParty, type PartyDisk, principalNamed, publicKeyNamed, tab } from "./sim-parts.ts";
+import "../gateway/as-own-user.ts";
 
 const [ann, deal, salt] = [principalNamed("ann"), "ab".repeat(32), new Uint8Array(32)];
 

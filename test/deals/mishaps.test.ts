@@ -17,6 +17,7 @@ import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { blocksOf } from "../package/follow-page.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";
 import { filesWith, initParties, type Organisation, type Parties, untilPartnersHave } from "./three-parties.ts";
+import "../gateway/as-own-user.ts";
 
 let parties: Parties;
 let east: Organisation;

@@ -8,6 +8,7 @@ import { eventually } from "../eventually.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { clusterIn, example, gatewayOf, initWith, juno, saved } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const patient = ["--timeout", "120"];
 const single = { ...mostlyIdle, JUNO_THREADS_LAYOUT: "single" };

@@ -24,6 +24,7 @@ import {
 } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
+import "../gateway/as-own-user.ts";
 
 /** A counter whose results and snapshots name its version. It reads no snapshot of a later one. */
 const counter = (version: number, more = ""): string => `export function create(snapshot) {

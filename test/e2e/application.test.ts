@@ -14,6 +14,7 @@ import { eventually } from "../eventually.ts";
 import { clusterIn, example, gatewayOf, initWith, juno, saved, untilLogged } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
+import "../gateway/as-own-user.ts";
 
 /** Reading a snapshot takes as long as the environment says. */
 const slowLoad =

@@ -26,8 +26,9 @@ test.before(() => {
 test.after.always(() => rmSync(other, { recursive: true, force: true }));
 
 withGit("each side runs its own nodes with their own defaults, and the result names it (needs git)", async (t) => {
+  // Each generator rounds its share up to whole batches, and a large machine has several.
   const load =
-    "-n 1 --quick --workload demo --batch 16 --open 2 --warm-up 1 --commands 64 --quiet-client --audit --set threads.layout=spread";
+    "-n 1 --quick --generators 1 --workload demo --batch 16 --open 2 --warm-up 1 --commands 64 --quiet-client --audit --set threads.layout=spread";
   const { comparison, conditions, rows, notes } = await measured(t, `flood ${load} --against ${other}`, {
     pictures: ["flood", "flood-ratio"],
   });
@@ -37,7 +38,10 @@ withGit("each side runs its own nodes with their own defaults, and the result na
   ]);
   t.regex(notes.join(), /both sides share this checkout's client/);
   const [first, second] = conditions.warmUps;
-  t.true(second.commands <= first.commands, "the faster side gets no more commands to warm up");
+  t.true(
+    second.commands <= first.commands,
+    `the faster side warms up with ${second.commands} commands, the other with ${first.commands}`,
+  );
   const rates = rowsOf(rows, "throughput");
   t.is(rates.map(({ series }) => series.split(" ")[0]).join(), "other,this,this,other,other,this");
   const figures = new Map(comparison.loads[0].figures.map((figure) => [figure.metric, figure]));

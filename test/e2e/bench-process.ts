@@ -2,7 +2,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -32,7 +31,8 @@ export type BenchEnd = {
 
 /** Removed after the test. */
 export function benchFolders(t: ExecutionContext): BenchFolders {
-  const folder = mkdtempSync(join(tmpdir(), "juno-bench-e2e-"));
+  // Below a Mac's own temporary folder, this one would be too long for the nodes' sockets.
+  const folder = mkdtempSync("/tmp/juno-bench-e2e-");
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const temporary = join(folder, "tmp");
   mkdirSync(temporary);

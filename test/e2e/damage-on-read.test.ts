@@ -6,6 +6,7 @@ import { openDatabase } from "../../ledger/sqlite.ts";
 import { eventually } from "../eventually.ts";
 import { startConfigured, writeConfig } from "../gateway/configured-gateway.ts";
 import { makeCluster, oneThread } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 test("a node stops and records the index when it reads a damaged entry for a gateway", async (t) => {
   const cluster = await makeCluster(1, 2);

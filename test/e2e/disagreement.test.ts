@@ -10,6 +10,7 @@ import { expectAlertAt } from "../monitoring/alerts.ts";
 import { clusterIn, httpOf, initWith, juno, saved, untilLogged, untilPage } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
+import "../gateway/as-own-user.ts";
 
 /** `keep N` puts character N of the variable MACHINE into the state, and `say N` into the result. */
 const source = `export function create(snapshot) {

@@ -18,6 +18,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { eventually } from "../eventually.ts";
 import { clusterOf, oneThread } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const names = ["east", "north", "south", "west"];
 

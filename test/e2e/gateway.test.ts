@@ -8,6 +8,7 @@ import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
 import { eventually } from "../eventually.ts";
 import { jsonOf } from "../gateway/answers.ts";
 import { junoEntry } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const commands = 60;
 

@@ -1,4 +1,5 @@
 /** A gateway that may lack entries refuses plain reads. With `stale`, it says so, and the verbs and the SDK pass that on. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -8,6 +9,7 @@ import { behindMs } from "../../consensus/catch-up/limits.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../eventually.ts";
+import { ownTokenAt } from "../gateway/as-own-user.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
 import { isLogRequest, startShop } from "../gateway/shop.ts";
 import { junoEntry } from "./cluster-processes.ts";
@@ -154,11 +156,12 @@ test.serial("the SDK passes a lag on, and send waits for a gateway that is behin
 
   const call = { module: "second", command: "hello", args: { n: 1 } };
   const ending = new AbortController();
+  const ownToken = (await ownTokenAt(url)) ?? "";
   let requests = 0;
   // The signal ends while the second request is under way.
   const token = () => {
     if (++requests === 2) ending.abort();
-    return "";
+    return ownToken;
   };
   const error = await t.throwsAsync(openLedger(url, { token }).send(call, { signal: ending.signal }));
   t.true(error instanceof GatewayError);
@@ -167,7 +170,7 @@ test.serial("the SDK passes a lag on, and send waits for a gateway that is behin
   requests = 0;
   const releasing = () => {
     if (++requests === 2) proxy.release();
-    return "";
+    return ownToken;
   };
   t.like(await openLedger(url, { token: releasing }).send(call), { ok: true, value: "1" });
   for (const answer of await askAll()) t.like(answer, { status: 200 });

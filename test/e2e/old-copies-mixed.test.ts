@@ -6,6 +6,7 @@ import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../ga
 import { priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
 import fc from "../properties.ts";
 import { cases, searchSeed } from "../search-size.ts";
+import "../gateway/as-own-user.ts";
 
 type Versions = { readonly shop: number; readonly imported: number };
 

@@ -7,6 +7,7 @@ import { openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../eventually.ts";
 import { isLogRequest, priceOf, shop, startShop, supplierOf, tariff } from "../gateway/shop.ts";
+import "../gateway/as-own-user.ts";
 
 const byFunctions = "pay(supplier(), price())";
 const paymentOf = (version: number) => [supplierOf(version), String(priceOf(version))];

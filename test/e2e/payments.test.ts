@@ -21,6 +21,7 @@ import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { junoEntry, makeCluster, oneThread } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const seed = Number(process.env.PAYMENTS_SEED ?? 1);
 const rounds = Number(process.env.PAYMENTS_ROUNDS ?? 1);

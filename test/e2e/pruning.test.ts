@@ -11,9 +11,11 @@ import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../eventually.ts";
+import { localSettings } from "../gateway/local-settings.ts";
 import { clusterOf, makeCluster, mostlyIdle } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 import { moveArchives } from "./move-archives.ts";
+import "../gateway/as-own-user.ts";
 
 const keeping = (entries: number): Record<string, string> => ({
   ...mostlyIdle,
@@ -28,10 +30,9 @@ async function readyGateway(
   name: string,
   notes: string[] = [],
 ): Promise<RunningGateway> {
-  const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [] };
   const places = { client: layout.clients[1]?.config ?? "", data: join(layout.dir, name) };
   const onNote = (_: string, text: string): void => void notes.push(text);
-  const gateway = must(await startGateway({ gateway: { ...own, ...places }, node: [] }, { env: {}, onNote }));
+  const gateway = must(await startGateway({ gateway: localSettings(places), node: [] }, { env: {}, onNote }));
   t.teardown(gateway.stop);
   await eventually(
     `gateway ${name}`,

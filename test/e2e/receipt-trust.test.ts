@@ -18,6 +18,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { junoIn, startGateway } from "../upgrades/programs.ts";
 import { clusterOf, mostlyIdle } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "juno-trust-"));
 const at = (name: string) => join(dir, name);

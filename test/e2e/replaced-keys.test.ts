@@ -9,6 +9,7 @@ import { eventually } from "../eventually.ts";
 import { presentKey, promisedMs, replaceKey, replaceKeyWhilePaused } from "../gateway/replace-key.ts";
 import { startShop } from "../gateway/shop.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const echo = "table seen : Principal => Nat\ncommand echo (who : Principal) =\n  put seen[who] = 1\n  who\n";
 const call = { module: "echo", command: "echo", args: { who: "@client4" } };

@@ -13,6 +13,7 @@ import { eventually } from "../eventually.ts";
 import { builtShim, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
 import { expectAlertAt } from "../monitoring/alerts.ts";
 import { clusterOf, junoEntry, oneThread, rareTicks } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const shim = builtShim("failing-calls.c");
 const withShim = shim === undefined ? test.skip : test;

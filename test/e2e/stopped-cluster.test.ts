@@ -9,6 +9,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, tokenFor } from "../gateway/configured-gateway.ts";
 import { startShop } from "../gateway/shop.ts";
+import "../gateway/as-own-user.ts";
 
 /** A verb, its arguments, and its exit codes with and without a running gateway. `./` is the cluster's folder. */
 const table: readonly (readonly [verb: string, args: string, withGateway: number, without: number])[] = [

@@ -13,6 +13,7 @@ import { eventually } from "../eventually.ts";
 import { clusterIn, initWith, saved, untilLogged } from "./application-cluster.ts";
 import { importing, junoEntry, mostlyIdle } from "./cluster-processes.ts";
 import { must } from "./member-changes.ts";
+import "../gateway/as-own-user.ts";
 
 const onLinux = process.platform === "linux" ? test.serial : test.serial.skip;
 

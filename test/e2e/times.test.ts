@@ -1,4 +1,5 @@
 /** Times and receipts of past entries, from four real validators and a gateway. All tests share one ledger. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -11,7 +12,9 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { eventually } from "../eventually.ts";
+import { localSettings } from "../gateway/local-settings.ts";
 import { makeCluster, oneThread } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 const cluster = await makeCluster(4, 2, 1);
 const { dir } = cluster.layout;
@@ -20,7 +23,7 @@ const at = (name: string) => join(dir, name);
 for (const node of [0, 1, 2, 3]) cluster.start(node, node === 0 ? { JUNO_THREADS_LAYOUT: "packed" } : oneThread);
 const client = await connect(at("client0/config.toml"));
 const files = { client: at("client1/config.toml"), data: at("gateway") };
-const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const own = localSettings(files);
 const gateway = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
 const ledger = openLedger(gateway.url);
 test.after.always(async () => {

@@ -24,6 +24,7 @@ import {
 } from "../monitoring/watched-cluster.ts";
 import { gatewayOf } from "./application-cluster.ts";
 import { mostlyIdle } from "./cluster-processes.ts";
+import "../gateway/as-own-user.ts";
 
 async function startAll(t: ExecutionContext, cluster: WatchedCluster) {
   for (const node of cluster.urls.keys()) cluster.start(node, mostlyIdle);

@@ -6,6 +6,7 @@ import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
 import { eventually } from "../eventually.ts";
 import { withoutAddon } from "../pools/without-addon.ts";
 import { benchFolders, runBench } from "./bench-process.ts";
+import "../gateway/as-own-user.ts";
 
 const folder = temporaryFolder();
 const dir = join(folder.path, "cluster");
@@ -22,7 +23,7 @@ test.serial("a node, its gateway and juno send work", async (t) => {
   t.is(up.code, 0, up.stderr);
   const sent = await runJuno(["send", "--dir", dir, "CreateAccount Acct1"]);
   t.like(sent, { code: 0, stdout: 'Created Account: "Acct1"\n' }, sent.stderr);
-  const url = `${/In a browser: (\S+)/.exec(up.stderr)?.[1]}/v1/commands`;
+  const url = new URL("/v1/commands", /In a browser: (\S+)/.exec(up.stderr)?.[1]);
   const answer = await eventually("the gateway", async () => {
     const response = await fetch(url, { method: "POST", body: "ObserveAccount Acct1" }).catch(() => undefined);
     return response?.ok ? response.text() : undefined;

@@ -1,4 +1,5 @@
 /** Named callers at the gateway of a real node: scopes, keys, revocation, rates and the access log. The tests share one gateway. */
+
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
@@ -8,6 +9,7 @@ import test from "ava";
 import { connect } from "../../client/index.ts";
 import type { HttpRequest } from "../../cluster/http/server.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { closeCallers, identify, openCallers } from "../../gateway/callers/callers.ts";
 import { indexesOf } from "../../gateway/http/access-log.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
@@ -21,6 +23,8 @@ import { eventually } from "../eventually.ts";
 import { bankOf } from "./bank.ts";
 import { type Asked, askAt, openStream, startConfigured, tokenFor, writeConfig } from "./configured-gateway.ts";
 import { executablePath, launchChromium } from "./console/launch-chromium.ts";
+import { testWithoutToken } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 const cluster = await makeCluster(1, 3, 1);
 const { dir } = cluster.layout;
@@ -33,34 +37,39 @@ const { genesis, pay, principal, user, ...bank } = await bankOf(cluster);
   await client.sendAll([encodeContractCommand({ kind: "publish", path: "front", source })]);
 }
 const file = writeConfig(join(dir, "own"), join(dir, "client1/config.toml"), "flood = true # stays");
+// Where a gateway cannot see its own user, it would get a token for everything.
+const firstToken = knowsUsers() ? undefined : await tokenFor(file, "first", "--scope", "read");
 const { url, stop, notes, accesses } = await startConfigured(file);
 const ask = (path: string, asked?: Asked, headers?: Record<string, string>) => askAt(url + path, asked, headers);
 const name = (caller: string, scope: string, ...more: string[]) => tokenFor(file, caller, "--scope", scope, ...more);
 const juno = (...args: string[]) => runJunoHere(["gateway", ...args, "--config", file]);
-await eventually("the replica", async () => (await ask("/v1/modules/std/money")).status === 200 || undefined);
+await eventually("the replica", async () => (await ask("/v1/modules/std/money", { token: firstToken })).status === 200);
 
 test.after.always(async () => {
   await stop();
   await cluster.dispose();
 });
 
-test.serial("the first caller closes the gateway at once, and repeats of earlier keys take effect once", async (t) => {
-  const early = { body: "CreateAccount early", key: "early" };
-  const { index } = await ask("/v1/commands", early);
-  const stream = await openStream(url);
-  t.deepEqual(accesses, []);
-  const token = await name("first", "demo");
-  t.like(await ask("/v1/commands", early), { status: 401, code: "no-token", effect: "unknown" });
-  t.true(await stream.ended);
-  t.like(await ask("/v1/commands", { ...early, token }), { status: 200, index });
-  t.like(await ask("/v1/commands", { ...early, token, body: "{" }), { status: 400, effect: "unknown" });
-  t.like(await ask("/v1/commands", { ...early, token: await name("other", "relay") }), {
-    code: "no-scope",
-    effect: "unknown",
-  });
-  t.true((await ask("/v1/commands", { ...early, token, body: "CreateAccount late" })).index > index);
-  t.false(readFileSync(file, "utf8").includes(token.slice(5)));
-});
+testWithoutToken(
+  "the first caller closes the gateway at once, and repeats of earlier keys take effect once",
+  async (t) => {
+    const early = { body: "CreateAccount early", key: "early" };
+    const { index } = await ask("/v1/commands", early);
+    const stream = await openStream(url);
+    t.deepEqual(accesses, []);
+    const token = await name("first", "demo");
+    t.like(await ask("/v1/commands", early), { status: 401, code: "no-token", effect: "unknown" });
+    t.true(await stream.ended);
+    t.like(await ask("/v1/commands", { ...early, token }), { status: 200, index });
+    t.like(await ask("/v1/commands", { ...early, token, body: "{" }), { status: 400, effect: "unknown" });
+    t.like(await ask("/v1/commands", { ...early, token: await name("other", "relay") }), {
+      code: "no-scope",
+      effect: "unknown",
+    });
+    t.true((await ask("/v1/commands", { ...early, token, body: "CreateAccount late" })).index > index);
+    t.false(readFileSync(file, "utf8").includes(token.slice(5)));
+  },
+);
 
 test.serial("every route declares its scope, and admits no other", async (t) => {
   const kinds = ["read", "relay", "publish", "policy", "demo", "call"];

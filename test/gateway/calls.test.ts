@@ -33,6 +33,8 @@ import { eventually } from "../eventually.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { bankOf } from "./bank.ts";
 import { doubling, endless, heavyRequests, publications, sendHeavy } from "./heavy-requests.ts";
+import { localSettings } from "./local-settings.ts";
+import "./as-own-user.ts";
 
 const cluster = await makeCluster(1, 3, 1, 2);
 const { dir } = cluster.layout;
@@ -44,8 +46,8 @@ for (const command of bank.founding) await client.sendAll([command]);
 const notes: string[] = [];
 
 async function start(listen: string, unsigned = true, more: { readonly tokenFile?: string } = {}) {
-  const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway"), ...more };
-  const gateway = { listen, unsigned, flood: false, hosts: [], origins: [], ...files };
+  const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
+  const gateway = { ...localSettings(files), listen, unsigned, ...more };
   const onNote = (_: string, text: string): void => void notes.push(text);
   const started = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote }));
   await eventually(

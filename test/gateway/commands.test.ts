@@ -6,6 +6,7 @@ import { bodyBytesMax, underWayMax } from "../../gateway/limits.ts";
 import { testClient } from "../client/test-cluster.ts";
 import { eventually } from "../eventually.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 test("a command's result, a refused command, mistyped ones, a batch; one liar of four changes nothing", async (t) => {
   const { post, ask } = await gatewayTo(t, ["honest", "honest", "honest", "lying"]);

@@ -1,7 +1,9 @@
 /** A gateway in the test's process that follows its config.toml, as that of `juno gateway` does. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { addMissingToken } from "../../gateway/callers/edit-callers.ts";
 import type { Access } from "../../gateway/http/access-log.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -50,6 +52,7 @@ export type Configured = {
 
 export async function startConfigured(file: string): Promise<Configured> {
   const read = () => readGatewayConfig(file, {}, {});
+  addMissingToken(file, accepted(read()));
   const [notes, accesses]: [string[], Access[]] = [[], []];
   const started = await startGateway(accepted(read()), {
     env: {},

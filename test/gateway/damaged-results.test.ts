@@ -1,4 +1,5 @@
 /** Changed bits in results.sqlite: no reader gets a wrong entry, and the gateway computes the right ones again. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -18,7 +19,9 @@ import { makeCluster } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { certificate } from "../ledger/signed-cluster.ts";
 import fc from "../properties.ts";
+import { localSettings } from "./local-settings.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 const digest = (byte: number) => new Uint8Array(32).fill(byte) as Digest;
 const rowOf = (index: number) => `a/b.t[${index % 5}]`;
@@ -112,7 +115,7 @@ test("a gateway computes a damaged result again, in the newest chunk or an older
   const notes: string[] = [];
   const start = async () => {
     const files = { client: cluster.layout.clients[0]?.config ?? "", data };
-    const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+    const own = localSettings(files);
     return accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: (_, text) => notes.push(text) }));
   };
   let running = await start();

@@ -1,4 +1,5 @@
 /** Exports and mirrors while the ledger changes, through a proxy that acts between their requests. All tests share one real node. */
+
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -16,7 +17,9 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
 import { askAt } from "./configured-gateway.ts";
+import { localSettings } from "./local-settings.ts";
 import { waitingForGateway } from "./until-entry.ts";
+import "./as-own-user.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -25,7 +28,7 @@ const { genesis, clusterId } = accepted(readGenesisFile(cluster.layout.genesis))
 const me = `key("${principalOf(genesis.clients[0]?.publicKey ?? "").slice(4)}")`;
 const client = waitingForGateway(await connect(at("client0/config.toml")), () => running.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
-const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const own = localSettings(files);
 const running = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
 test.after.always(async () => {
   await Promise.all([running.stop(), client.close()]);

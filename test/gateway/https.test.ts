@@ -13,6 +13,7 @@ import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { gatewayTo } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 test("a certificate that expires soon or does not fit is reported, and --ca trusts its authority", async (t) => {
   const cluster = await makeCluster(1);

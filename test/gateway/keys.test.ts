@@ -8,6 +8,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { holdAnswers } from "../client/test-cluster.ts";
 import { eventually } from "../eventually.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 const keyed = (key: string) => ({ "Idempotency-Key": key });
 const batchOf = (count: number) => JSON.stringify({ commands: Array(count).fill("ObserveAccounts") });

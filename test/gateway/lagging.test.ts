@@ -17,6 +17,7 @@ import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { type HoldingProxy, holdingProxy } from "./holding-proxy.ts";
+import "./as-own-user.ts";
 
 const notes = "table notes : (n : Int) => Int\ncommand note (n : Int) = put notes[n] = n\n";
 const far = 2 * replayedMax;

@@ -1,4 +1,5 @@
 /** `juno entries`, and the filters of the log, at the gateway of a real node. All tests share one ledger. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -14,6 +15,8 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { tokenFlagsFor } from "./as-own-user.ts";
+import { localSettings } from "./local-settings.ts";
 import { waitingForGateway } from "./until-entry.ts";
 
 const cluster = await makeCluster(1, 2, 1);
@@ -21,7 +24,7 @@ const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0, oneThread);
 const client = waitingForGateway(await connect(at("client0/config.toml")), () => gateway.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
-const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const own = localSettings(files);
 const gateway = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
 const ledger = openLedger(gateway.url);
 test.after.always(async () => {
@@ -162,7 +165,16 @@ test.serial("newest commands that do not fit into one answer are all listed", as
 
 test.serial("a pipe that closes while it is full ends the verb without an error", async (t) => {
   // The long commands of the test above are far more than a pipe holds.
-  const child = spawn(process.execPath, [junoEntry, "entries", "--gateway", gateway.url, "--from=-300", "-o", "json"]);
+  const args = [
+    "entries",
+    "--gateway",
+    gateway.url,
+    ...(await tokenFlagsFor(gateway.url)),
+    "--from=-300",
+    "-o",
+    "json",
+  ];
+  const child = spawn(process.execPath, [junoEntry, ...args]);
   t.teardown(() => void child.kill());
   const errors = child.stderr.toArray();
   const exited = once(child, "exit");

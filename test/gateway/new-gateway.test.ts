@@ -13,6 +13,7 @@ import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 import { holdingProxy } from "./holding-proxy.ts";
+import "./as-own-user.ts";
 
 const snapshot = 2 * replayedMax;
 const adjustments = snapshot + 800;

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { mock } from "node:test";
 import test from "ava";
 import { decodeJwt, decodeProtectedHeader, SignJWT, UnsecuredJWT } from "jose";
+import "./as-own-user.ts";
 // @ts-expect-error The package has no types.
 import Provider from "oidc-provider";
 import { readGatewayConfig } from "../../config/gateway-config.ts";

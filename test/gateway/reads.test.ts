@@ -1,4 +1,5 @@
 /** Reads through the gateway, of four real nodes: entries, events, proofs and the state. All tests share one cluster. */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -22,6 +23,8 @@ import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
 import { eventually } from "../eventually.ts";
+import { localSettings } from "./local-settings.ts";
+import "./as-own-user.ts";
 
 let cluster: TestCluster;
 let gateway: RunningGateway;
@@ -30,7 +33,7 @@ let ledger: HttpLedger;
 async function start(t: ExecutionContext): Promise<void> {
   const client = cluster.layout.clients[0]?.config ?? "";
   const files = { client, data: join(cluster.layout.dir, "gateway") };
-  const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: true, hosts: [], origins: [], ...files };
+  const own = { ...localSettings(files), flood: true };
   const started = await startGateway({ gateway: own, node: [] }, { env: {}, onNote: (_, text) => t.log(text) });
   if (!started.ok) throw new Error(started.reason);
   gateway = started.value;

@@ -18,7 +18,9 @@ import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { bankOf } from "./bank.ts";
+import { localSettings } from "./local-settings.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
+import "./as-own-user.ts";
 
 async function setUp(t: ExecutionContext) {
   const gateway = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
@@ -65,7 +67,7 @@ test("a busy signer does not run into the numbers that another program has used 
   const urlOf = async (client: string): Promise<string> => {
     const folder = join(cluster.layout.dir, client);
     const files = { client: join(folder, "config.toml"), data: join(folder, "gateway") };
-    const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+    const gateway = localSettings(files);
     const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
     t.teardown(() => stop());
     await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok || undefined);

@@ -1,4 +1,5 @@
 /** Tables, histories, CSV and the mirror, from the gateway of a real node. All tests share one ledger. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -22,6 +23,8 @@ import { accepted } from "../cluster/reason-of.ts";
 import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import fc from "../properties.ts";
+import { tokenFlagsFor } from "./as-own-user.ts";
+import { localSettings } from "./local-settings.ts";
 
 const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -32,7 +35,7 @@ const client = await connect(at("client0/config.toml"));
 
 async function start() {
   const files = { client: at("client1/config.toml"), data: at("gateway") };
-  const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+  const own = localSettings(files);
   return accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
 }
 
@@ -150,7 +153,7 @@ test.serial("CSV keeps texts from running as formulas, and numbers as they are",
 });
 
 test.serial("after random commands, a migration and kill -9, the mirror equals the state", async (t) => {
-  const args = ["mirror", at("books.sqlite"), "--gateway", running.url];
+  const args = ["mirror", at("books.sqlite"), "--gateway", running.url, ...(await tokenFlagsFor(running.url))];
   const key = { book: fc.constantFrom("a", "'); --"), n: fc.nat(4) };
   const notes = fc.record({
     ...key,

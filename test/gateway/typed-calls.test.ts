@@ -1,4 +1,5 @@
 /** The function that `juno hopper types` generates, on every path that takes a call. All tests share one real node. */
+
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -12,7 +13,9 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { bankOf } from "./bank.ts";
+import { localSettings } from "./local-settings.ts";
 import { waitingForGateway } from "./until-entry.ts";
+import "./as-own-user.ts";
 
 const cluster = await makeCluster(1, 3, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
@@ -20,7 +23,7 @@ cluster.start(0, oneThread);
 const { genesis, principal, signer } = await bankOf(cluster);
 const client = waitingForGateway(await connect(at("client0/config.toml")), () => gateway.url);
 const files = { client: at("client1/config.toml"), data: at("gateway") };
-const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const own = localSettings(files);
 const gateway = accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote: () => undefined }));
 test.after.always(async () => {
   await Promise.all([gateway.stop(), client.close()]);

@@ -1,4 +1,5 @@
 /** No wish is dropped silently: by any route of /openapi.json, by the SDK, or by the library. All tests share a real node. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
@@ -9,7 +10,9 @@ import { checkReceipt, openLedger, signCall } from "../../sdk/index.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
+import { ownTokenAt } from "./as-own-user.ts";
 import { bankOf } from "./bank.ts";
+import { localSettings } from "./local-settings.ts";
 
 /** Requests and options here are wrong on purpose. */
 type Loose = ReturnType<typeof JSON.parse>;
@@ -26,9 +29,10 @@ const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gatew
 const dealToken = "juno-deal-token";
 mkdirSync(join(dir, "client1/deals"));
 writeFileSync(join(dir, "client1/deals/token"), dealToken, { mode: 0o600 });
-const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const gateway = localSettings(files);
 const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
 await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok || undefined);
+const ownToken = await ownTokenAt(url);
 const ledger = openLedger(url);
 const call = pay(principal(1), "shop");
 await ledger.send(call);
@@ -44,7 +48,8 @@ test.after.always(async () => {
 function ask(method: string, path: string, given?: Loose, headers = {}): Promise<Loose> {
   const body = typeof given === "object" ? JSON.stringify(given) : (given ?? "");
   return new Promise((resolve, reject) => {
-    const token = path.startsWith("/v1/deals") && { Authorization: `Bearer ${dealToken}` };
+    const bearer = path.startsWith("/v1/deals") ? dealToken : ownToken;
+    const token = bearer !== undefined && { Authorization: `Bearer ${bearer}` };
     const options = { method, headers: { ...headers, ...token, "Content-Length": Buffer.byteLength(body) } };
     const asking = request(url + path, options, async (response) => {
       let text = "";

@@ -33,6 +33,7 @@ import {
   stopGateway,
   untilText,
 } from "./site.ts";
+import "../gateway/as-own-user.ts";
 
 test.serial(
   "a gap is named, refuses only what needs it, and is filled when the node with the whole log returns",

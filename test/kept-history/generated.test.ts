@@ -26,6 +26,7 @@ import {
   startNode,
   stopGateway,
 } from "./site.ts";
+import "../gateway/as-own-user.ts";
 
 type World = {
   readonly site: Site;

@@ -25,6 +25,7 @@ import {
   stopGateway,
   untilText,
 } from "./site.ts";
+import "../gateway/as-own-user.ts";
 
 test.serial("a recovery takes the sound parts of a damaged store and a backup, and the books go on", async (t) => {
   const site = await openSite(t, [{}]);

@@ -21,6 +21,7 @@ import {
   voteTwice,
   watchedCluster,
 } from "./watched-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 async function startFour(t: ExecutionContext, settings: Record<string, string> = {}, ofLast = settings) {
   const cluster = await watchedCluster(t, 4);

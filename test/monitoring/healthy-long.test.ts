@@ -24,6 +24,7 @@ import {
   voteTwice,
   watchedCluster,
 } from "./watched-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 const { version, commit, rules } = lastRelease;
 /** With TEST_LOAD_SECONDS=450, the flood outlasts the waits of JunoStalled and JunoBehind. */

@@ -3,6 +3,7 @@ import test from "ava";
 import { oneThread } from "../e2e/cluster-processes.ts";
 import { expectAlerts, lasting, scrapeDuring } from "./alerts.ts";
 import { floodDuring, noWarning, settled, untilStatus, watchedCluster } from "./watched-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 /** The longer timeouts keep a loaded machine from causing elections. */
 const settings = {

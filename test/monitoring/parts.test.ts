@@ -37,6 +37,7 @@ import {
   type WatchedCluster,
   watchedCluster,
 } from "./watched-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 const shim = builtShim("failing-calls.c");
 const withShim = shim === undefined ? test.skip : test;

@@ -32,6 +32,7 @@ import {
 } from "./machines.ts";
 import { answerOf, balanceAtGateway, pay, payment } from "./payments.ts";
 import { backUp } from "./tasks.ts";
+import "../gateway/as-own-user.ts";
 
 const machines = createMachines({ nodes: 1, tls: true, admins: 1 });
 const at = (name: string, ...args: string[]): Promise<Ended> => juno(dirOf(machines, name), args);

@@ -1,4 +1,5 @@
 /** Root runs verbs next to a node and a gateway that have users of their own, as with `juno export systemd`. */
+
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -20,6 +21,7 @@ import ava, { type ExecutionContext } from "ava";
 import { writeHistory } from "../../cli/repl/history-file.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openNodeLog } from "../../cluster/ops/launch/node-log.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { linkFile } from "../../gateway/replica/history/volume-files.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { applicationOf } from "../cluster/ops/export/exported-cluster.ts";
@@ -35,6 +37,7 @@ const as = (user: number) => ({ uid: user, gid: user, cwd: "/", env: { PATH: pro
 function test(title: string, body: (t: ExecutionContext) => Promise<void>): void {
   const lacks = (): string | undefined => {
     if (process.geteuid?.() !== 0) return "only root can act as other users";
+    if (!knowsUsers()) return "only on Linux does a gateway see its callers' users";
     const probe = spawnSync(process.execPath, ["--check", junoEntry], as(nodeUser));
     return probe.status === 0 ? undefined : "other users cannot read this checkout";
   };

@@ -3,6 +3,7 @@ import test from "ava";
 import { planLegs } from "./plan.ts";
 import { growthOf, tasks } from "./tasks.ts";
 import { type Step, walk } from "./walk.ts";
+import "../gateway/as-own-user.ts";
 
 test("the long walk has every ordered pair of tasks, with 4 to 6 validators", (t) => {
   for (let seed = 1; seed <= 20; seed++) {

@@ -31,7 +31,7 @@ inTmux(
     );
     t.regex(ready, /^node\d+ +leader/m);
     t.regex(ready, /^\.\.\. and \d+ .*\nCPU and MEMORY are those of shared processes/m);
-    t.true((await fetch(`${/In a browser: (\S+)/.exec(ready)?.[1]}/livez`)).ok);
+    t.true((await fetch(new URL("/livez", /In a browser: (\S+)/.exec(ready)?.[1]))).ok);
 
     // The launcher does not restart a process that stops in order.
     process.kill(Number(readFileSync(join(dir, "node15", "data", "node.pid"), "utf8")), "SIGTERM");

@@ -12,6 +12,7 @@ import { testClient } from "../client/test-cluster.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { gatewayTo } from "../gateway/running-gateway.ts";
 import { breakingProxy } from "./breaking-proxy.ts";
+import "../gateway/as-own-user.ts";
 
 const engine = await loadEngine("openssl");
 
@@ -35,7 +36,7 @@ test("sends commands, and rejects with what the gateway says", async (t) => {
 });
 
 test("a command takes effect once, although the connection breaks or a proxy answers in place of the gateway", async (t) => {
-  const { url } = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
+  const { url, token } = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
   const proxy = await breakingProxy(url(), (answer, to, number) => {
     if (number === 0) to.destroy();
     else if (number < 3) to.writeHead(500 + 2 * number).end("<html>");
@@ -43,7 +44,7 @@ test("a command takes effect once, although the connection breaks or a proxy ans
     else answer.pipe(to);
   });
   t.teardown(proxy.close);
-  t.is((await openLedger(proxy.url).send("CreateAccount Acct1")).index, 1);
+  t.is((await openLedger(proxy.url, { token }).send("CreateAccount Acct1")).index, 1);
   t.is(proxy.connections(), 5);
 });
 
@@ -65,7 +66,7 @@ test("a program that signs its commands goes on when all validators it knew are 
 });
 
 test("a signer signs again if validators sign that its number is too low, but not on the gateway's word", async (t) => {
-  const { url, cluster } = await gatewayTo(t, ["honest"]);
+  const { url, cluster, token } = await gatewayTo(t, ["honest"]);
   const { secretSeed } = cluster.clientKey;
   const signer = { client: testClient, sign: async (message: Uint8Array) => engine.sign(message, secretSeed) };
   const genesis = JSON.parse(renderGenesis(cluster.genesis));
@@ -85,6 +86,6 @@ test("a signer signs again if validators sign that its number is too low, but no
     else answer.pipe(to);
   });
   t.teardown(liar.close);
-  await t.throwsAsync(openLedger(liar.url, { signer, genesis }).send("CreateAccount D"), { code: "gone" });
+  await t.throwsAsync(openLedger(liar.url, { token, signer, genesis }).send("CreateAccount D"), { code: "gone" });
   t.is((await ledger.send("ObserveAccounts")).index, 6);
 });

@@ -1,4 +1,5 @@
 /** A gateway has one event loop for all requests, so it has to divide heavy work into short turns. */
+
 import { join } from "node:path";
 import test from "ava";
 import { connect } from "../../client/index.ts";
@@ -9,7 +10,9 @@ import { makeCluster } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { type HeavyRequest, heavyRequests, publications, sendHeavy } from "../gateway/heavy-requests.ts";
+import { localSettings } from "../gateway/local-settings.ts";
 import { median, processorMs, threadMicros } from "./processor-time.ts";
+import "../gateway/as-own-user.ts";
 
 /** The most processor time of this thread between two turns of its event loop, in milliseconds. */
 async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
@@ -40,7 +43,7 @@ test("no request keeps the gateway from others for 100 ms", async (t) => {
   await using client = await connect(join(dir, "client0/config.toml"));
   for (const command of [...bank.founding, ...publications]) await client.sendAll([command]);
   const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
-  const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+  const gateway = localSettings(files);
   const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
   t.teardown(stop);
   await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok);

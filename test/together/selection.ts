@@ -1,7 +1,7 @@
 /** Which test files a run has, and in which order they start. */
 import { globSync } from "node:fs";
 import { sourceOf, withImportedFiles } from "./imported-files.ts";
-import { areas, defaultArea, journeys, searches, sendTokens, speed } from "./tiers.ts";
+import { areas, defaultArea, journeys, searches, speed } from "./tiers.ts";
 
 export const gateTiers = ["quick", "searches", "journeys"] as const;
 
@@ -14,8 +14,6 @@ export type Selection = {
   readonly areas?: readonly string[];
   /** Only the files that use a gateway. */
   readonly onlyGateways?: true;
-  /** Files that cannot run on this system. */
-  readonly skipped?: readonly string[];
 };
 
 /** Set by scripts/run-tests.ts, unless its command line names the files. */
@@ -72,22 +70,12 @@ function placesByFile(): Map<string, Place> {
   return places;
 }
 
-export function selectFiles({ tier, areas: names, onlyGateways, skipped = [] }: Selection): string[] {
+export function selectFiles({ tier, areas: names, onlyGateways }: Selection): string[] {
   return [...placesByFile()]
     .filter(([, place]) => place.tier === tier && (names === undefined || names.includes(place.area ?? "")))
     .map(([file]) => file)
-    .filter((file) => !skipped.includes(file))
     .filter((file) => !onlyGateways || loadsSource(file, gatewayUse))
     .sort(byStart);
-}
-
-const gatewayCall = /\/v1\/(?!status)|\bopenLedger\(|"--gateway"/;
-
-/** The selected system tests that call a gateway without a token. */
-export function filesWithoutTokens(selection: Selection): string[] {
-  if (selection.tier !== "system") return [];
-  const sending = matching(sendTokens);
-  return selectFiles(selection).filter((file) => !sending.includes(file) && loadsSource(file, gatewayCall));
 }
 
 /** The areas that name one of these paths, or whose tests load one. */

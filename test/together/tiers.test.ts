@@ -7,7 +7,7 @@ import { entryFiles, filesOf, type Group } from "./groups.ts";
 import { sourceOf, withImportedFiles } from "./imported-files.ts";
 import { reportTimes } from "./report-times.ts";
 import { parseRunArguments } from "./run-arguments.ts";
-import { areasTouchedBy, filesWithoutTokens, matching } from "./selection.ts";
+import { areasTouchedBy, matching } from "./selection.ts";
 import { areas, journeys, searches, speed } from "./tiers.ts";
 
 const parse = (line: string) => parseRunArguments(line.split(" ").filter(Boolean));
@@ -36,15 +36,16 @@ test("the areas run each system file once", (t) => {
   );
 });
 
-test("--gateways has the quick tests of gateways, and only system tests without tokens need Linux", (t) => {
+test("--gateways has the quick tests of gateways", (t) => {
   const files = loadedBy("--gateways");
   for (const name of ["cli/up-gateway", "gateway/guards", "gateway/tokens", "sdk/arguments"])
     t.true(files.includes(`test/${name}.test.ts`), name);
   t.false(files.includes("test/together/tiers.test.ts"));
-  const skipped = filesWithoutTokens({ tier: "system" });
-  t.true(skipped.includes("test/gateway/reads.test.ts"));
-  t.false(skipped.includes("test/pages/clients.test.ts"));
-  t.deepEqual(filesWithoutTokens({ tier: "journeys" }), []);
+});
+
+test("no test of pages or examples gets a token by itself, since their readers would not", (t) => {
+  const ofPages = withImportedFiles(matching(["pages/**/*", "package/*", "journeys/package"]));
+  t.false(ofPages.includes("test/gateway/as-own-user.ts"));
 });
 
 test("the journeys are the files of their folder", (t) => {

@@ -141,6 +141,3 @@ export const areas: Readonly<Record<string, Area>> = {
 
 /** The area of a file that starts a node, and that no list names. */
 export const defaultArea = "nodes";
-
-/** The system tests that send a gateway's token if it has one. Any other that calls a gateway needs Linux outside WSL. */
-export const sendTokens: readonly string[] = ["e2e/any-system", "package/*", "pages/**/*"];

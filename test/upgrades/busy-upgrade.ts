@@ -2,9 +2,10 @@
 
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ExecutionContext } from "ava";
+import test, { type ExecutionContext } from "ava";
 import { stateAt } from "../../cluster/replica/state-at.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -38,7 +39,9 @@ const newSettings = { JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "always" };
 /** Declares the test. */
 export function testUpgrade({ version, commit, rules }: Release, layout: string): void {
   const title = `a busy cluster of ${version} in the layout ${layout} is upgraded node by node, and nothing is lost or done twice`;
-  testWith(commit, title, (t) => upgrade(t, commit, rules, layout));
+  const run = (t: ExecutionContext): Promise<void> => upgrade(t, commit, rules, layout);
+  if (knowsUsers()) testWith(commit, title, run);
+  else test.skip(`${title} (skipped: the released programs get no token, so they need Linux)`, run);
 }
 
 async function upgrade(t: ExecutionContext, released: string, rules: number, layout: string): Promise<void> {

@@ -8,6 +8,7 @@ import { clusterOf } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
+import "../gateway/as-own-user.ts";
 
 const dir = unpack(new URL("0.2/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);

@@ -13,6 +13,7 @@ import { eventually } from "../eventually.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
+import "../gateway/as-own-user.ts";
 
 const dir = unpack(new URL("0.3/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);

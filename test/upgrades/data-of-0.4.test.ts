@@ -12,6 +12,7 @@ import { askAt } from "../gateway/configured-gateway.ts";
 import { untilEntry } from "../gateway/until-entry.ts";
 import { junoIn, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
+import "../gateway/as-own-user.ts";
 
 const dir = unpack(new URL("0.4/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import test from "ava";
 import { junoIn } from "./programs.ts";
 import { folder, read, resume, withoutIndex } from "./saved-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 test.serial("an application of 0.5 continues from its checkpoint", async (t) => {
   const dir = folder(t, "0.5/application");

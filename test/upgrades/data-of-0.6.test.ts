@@ -10,6 +10,7 @@ import { eventually } from "../eventually.ts";
 import { settled } from "../gateway/settled.ts";
 import { junoIn } from "./programs.ts";
 import { folder, read, resume, withoutIndex } from "./saved-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 const patient = ["--timeout", "120"];
 

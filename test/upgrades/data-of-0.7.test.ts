@@ -1,6 +1,7 @@
 import test from "ava";
 import { junoIn } from "./programs.ts";
 import { folder, read, resume, withoutIndex } from "./saved-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 test.serial("a node and a gateway of 0.7 continue under rules 6, with the modules of rules 5", async (t) => {
   const dir = folder(t, "0.7/cluster");

@@ -16,6 +16,7 @@ import { dismiss, newReader } from "../pages/reader.ts";
 import { continueCluster } from "./continue-cluster.ts";
 import { junoIn } from "./programs.ts";
 import { folder, read, resume } from "./saved-cluster.ts";
+import "../gateway/as-own-user.ts";
 
 // journeys/releases-continue.test.ts has the last release.
 for (const version of ["0.8", "0.9", "0.10", "0.11", "0.12", "0.13"]) {

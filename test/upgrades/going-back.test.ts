@@ -1,4 +1,5 @@
 /** A node and a gateway of this version go back to the last release, and forward again. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -8,6 +9,7 @@ import { junoEntry, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { askAt, writeConfig } from "../gateway/configured-gateway.ts";
+import { tokenOf } from "../gateway/token-of.ts";
 import { testWith, unpackReleased } from "./released.ts";
 import { lastRelease } from "./releases.ts";
 
@@ -40,7 +42,7 @@ async function goBack(t: ExecutionContext, commit: string, rules: number): Promi
   t.teardown(() => cluster.dispose());
   const { dir } = cluster.layout;
   const oldEntry = unpackReleased(commit, join(dir, "released"));
-  const file = writeConfig(join(dir, "own"), join(dir, "client1/config.toml"));
+  const file = writeConfig(join(dir, "gateway"), join(dir, "client1/config.toml"));
   const { founding, pay, principal } = await bankOf(cluster);
   const indexes: number[] = [];
   for (const [round, entry] of [junoEntry, oldEntry, junoEntry].entries()) {
@@ -53,11 +55,12 @@ async function goBack(t: ExecutionContext, commit: string, rules: number): Promi
     }
     const gateway = await runGateway(t, entry, file);
     t.not(gateway.url, "", gateway.output());
+    const token = tokenOf(dir);
     const send = (key: number) =>
-      askAt(`${gateway.url}/v1/commands`, { key: `k${key}`, body: { call: pay(principal(1), "shop") } });
+      askAt(`${gateway.url}/v1/commands`, { token, key: `k${key}`, body: { call: pay(principal(1), "shop") } });
     for (const [key, index] of indexes.entries()) t.like(await send(key), { status: 200, index });
     indexes.push((await send(round)).index);
-    const { rows } = await askAt(`${gateway.url}/v1/tables/std/money.purse?atLeast=${indexes.at(-1)}`);
+    const { rows } = await askAt(`${gateway.url}/v1/tables/std/money.purse?atLeast=${indexes.at(-1)}`, { token });
     const shop = rows.find(({ key }: { key: [unknown, { name: string }] }) => key[1].name === "shop");
     t.is(shop.value.amount, String(round + 1));
     await gateway.stop();

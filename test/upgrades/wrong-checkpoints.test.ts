@@ -10,6 +10,7 @@ import { clusterOf, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
 import { eventually } from "../eventually.ts";
 import { junoIn, printed, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
+import "../gateway/as-own-user.ts";
 
 const settings = { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" };
 const lastCell = "get cells[511984]";

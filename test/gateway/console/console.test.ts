@@ -21,6 +21,7 @@ import { sendChange } from "../../e2e/member-changes.ts";
 import { eventually } from "../../eventually.ts";
 import { linkedCluster, untilPages } from "../../monitoring/watched-cluster.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
+import { ownTokenAt, signIn } from "../as-own-user.ts";
 import { openConsoleOfUp } from "./console-of-up.ts";
 import { executablePath, newPage } from "./launch-chromium.ts";
 
@@ -89,7 +90,7 @@ test.serial("a program that follows the log gets each entry once, although its c
   });
   t.teardown(proxy.close);
   const indexes: number[] = [];
-  for await (const { index } of openLedger(proxy.url).events({ from: 3 })) {
+  for await (const { index } of openLedger(proxy.url, { token: await ownTokenAt(url) }).events({ from: 3 })) {
     if (indexes.push(index) === 300) break;
   }
   t.deepEqual(
@@ -131,7 +132,8 @@ run(
     const { openLedger, signerOf } = await import("/assets/sdk/index.js");
     const bytes = Uint8Array.from(atob("${key}"), (letter) => letter.charCodeAt(0));
     const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", false, ["sign"]);
-    const ledger = openLedger(location.origin, { signer: signerOf(key, 0), genesis: ${genesis} });
+    const token = sessionStorage["juno-token"];
+    const ledger = openLedger(location.origin, { token, signer: signerOf(key, 0), genesis: ${genesis} });
     return ledger.send("ObserveAccount Acct2");
   })()`;
     t.like(await page.evaluate(program), { client: 0, ok: true, text: "Just (1001 % 1)" });
@@ -212,6 +214,7 @@ run("labels of failures that follow each other closely do not overprint", async 
       fillText.call(this, text, x, y);
     };
   }`);
+  await signIn(other, url);
   await other.goto(url);
   await eventually("several failures", async () => answers > 3 || undefined);
   const labels = await other.evaluate<{ x: number; y: number; end: number }[]>("window.labels");
@@ -241,6 +244,7 @@ for (const count of [4, 64]) {
         }));
         return route.fulfill({ json: { ...real, nodes } });
       });
+      await signIn(other, url);
       await other.goto(url);
       for (const part of [other.getByRole("button", { name: "Flood 1,000,000" }), other.locator(".chart")]) {
         const box = await part.boundingBox();
@@ -265,6 +269,7 @@ run("the headline tells a busy gateway from one that is frozen or has lost the v
   await untilPages([...cluster.urls, listen], "/readyz", /^ready/);
   const other = await newPage(browser);
   t.teardown(() => other.close());
+  await signIn(other, listen);
   await other.goto(listen);
   const good = other.locator(".health-good", { hasText: "All nodes work" });
   const bad = (hasText: string) => other.locator(".health-bad", { hasText });

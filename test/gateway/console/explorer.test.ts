@@ -1,4 +1,5 @@
 /** The console as an accountant and an auditor use it, in Chromium. The gateway gets no status from its node, as if another organisation ran it. */
+
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
@@ -10,6 +11,7 @@ import { encodeContractCommand } from "../../../state-machine/contract-command.t
 import { type RunningBooks, startBooks } from "../../books/running-books.ts";
 import { junoEntry } from "../../e2e/cluster-processes.ts";
 import { eventually } from "../../eventually.ts";
+import { signIn } from "../as-own-user.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
@@ -51,6 +53,7 @@ test.before(async () => {
   page = await browser.newPage({ viewport: { width: 360, height: 640 }, timezoneId: "America/Los_Angeles" });
   page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => errors.push(String(error)));
+  await signIn(page, url());
   await page.goto(url());
 });
 

@@ -1,4 +1,5 @@
 /** The console in Chromium pays once for each intention, and shows no old figure as a current one. */
+
 import { existsSync } from "node:fs";
 import test from "ava";
 import { standardSource } from "../../../client/find-source.ts";
@@ -6,6 +7,7 @@ import { postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import type { Body } from "../../../wire/types.ts";
 import { eventually } from "../../eventually.ts";
+import { ownTokenAt } from "../as-own-user.ts";
 import { startShop } from "../shop.ts";
 import { executablePath } from "./launch-chromium.ts";
 import { openConsole } from "./open-console.ts";
@@ -103,9 +105,10 @@ run("Show and Enter read again, a failed search says so, and so does an old figu
 
   await postAndWait("PAY-1");
   // The link that `juno up` prints on other systems than Linux.
-  await page.goto(`${url}/#token=secret`);
+  const token = (await ownTokenAt(url)) ?? "secret";
+  await page.goto(`${url}/#token=${token}`);
   await page.waitForURL(`${url}/#/`);
-  t.is(await page.evaluate("sessionStorage.getItem('juno-token')"), "secret");
+  t.is(await page.evaluate("sessionStorage.getItem('juno-token')"), token);
   await page.goto(`${url}/#/books/trade/Bank?month=2016-03`);
   await figure("11.11");
   for (const [ref, closing] of [

@@ -10,6 +10,7 @@ import { askAt, tokenFor, writeConfig } from "../configured-gateway.ts";
 import { startShop } from "../shop.ts";
 import { executablePath } from "./launch-chromium.ts";
 import { openConsole } from "./open-console.ts";
+import "../as-own-user.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");

@@ -172,7 +172,8 @@ test("a key that was rotated in the volume stays, until a Secret brings a new on
 
 test("a gateway with named callers gets no token that allows everything", async (t) => {
   const layout = await newCluster(t);
-  const text = readFileSync(layout.gateway, "utf8");
+  // On other systems than Linux, `init` has set a token for everything.
+  const text = readFileSync(layout.gateway, "utf8").replace(/^tokenFile = .*/m, "");
   const oidc = '[oidc]\nissuer = "https://a.example"\naudience = "b"\njwksUrl = "https://a.example/keys"';
   for (const more of ["", oidc, '[[caller]]\nname = "shop"\nscopes = ["read"]']) {
     writeFileSync(layout.gateway, `${text}\n${more}\n`);

@@ -17,6 +17,7 @@ import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 import { secretsIn } from "./exported-cluster.ts";
 import { podsOf } from "./running-pods.ts";
+import "../../../gateway/as-own-user.ts";
 
 const allPods = ["juno-node0", "juno-node1", "juno-node2", "juno-node3", "juno-gateway"];
 
