@@ -9,6 +9,7 @@ import test from "ava";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { junoEntry, oneThread } from "../e2e/cluster-processes.ts";
+import { headersOf } from "../gateway/token-of.ts";
 import { testWith, unpackReleased } from "../upgrades/released.ts";
 import { lastRelease } from "../upgrades/releases.ts";
 import { expectAlerts, lasting, scrape, scrapeDuring } from "./alerts.ts";
@@ -24,7 +25,6 @@ import {
   voteTwice,
   watchedCluster,
 } from "./watched-cluster.ts";
-import "../gateway/as-own-user.ts";
 
 const { version, commit, rules } = lastRelease;
 /** With TEST_LOAD_SECONDS=450, the flood outlasts the waits of JunoStalled and JunoBehind. */
@@ -92,5 +92,5 @@ testWith(commit, `busy nodes of ${version} with old evidence are upgraded in tur
   const gateway = spawn(process.execPath, [old, "gateway", "--config", layout.gateway], { stdio: "ignore" });
   t.teardown(() => void gateway.kill("SIGKILL"));
   const { listen } = accepted(readGatewayConfig(layout.gateway, {}, {})).gateway;
-  await untilPages([listen], "/v1/cluster", /("accused".*){4}/s);
+  await untilPages([listen], "/v1/cluster", /("accused".*){4}/s, { headers: headersOf(layout.dir) });
 });

@@ -77,8 +77,13 @@ export function untilConsole(gateway: string, pattern: RegExp): Promise<string> 
   });
 }
 
-export async function untilPages(urls: readonly string[], path: string, pattern: RegExp): Promise<void> {
-  for (const url of urls) await untilText(pattern, async () => (await fetch(url + path)).text());
+export async function untilPages(
+  urls: readonly string[],
+  path: string,
+  pattern: RegExp,
+  init?: RequestInit,
+): Promise<void> {
+  for (const url of urls) await untilText(pattern, async () => (await fetch(url + path, init)).text());
 }
 
 /** Waits until all nodes are ready and connected with each other. */
