@@ -89,8 +89,9 @@ async function siteOf(t: ExecutionContext, ...flags: string[]) {
   return { root, dir, at, client, asRoot, checkOwners, serve };
 }
 
+/** With a key, a repeat gets the first answer, which a restart of the gateway may have cut off. */
 const create = (url: string, name: string) =>
-  askAt(`${url}/v1/commands`, { body: { command: `CreateAccount ${name}` } });
+  askAt(`${url}/v1/commands`, { key: name, body: { command: `CreateAccount ${name}` } });
 const untilCreated = (url: string, name: string) =>
   eventually("an answer", async () => (await create(url, name).catch(() => undefined))?.status === 200 || undefined);
 
