@@ -8,6 +8,7 @@ import test from "ava";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
+import { knowsUsers } from "../../config/gateway-token.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { addressOf, openDealFolder, pemOf } from "../../gateway/deals/cards.ts";
 import { messageBytesMax } from "../../gateway/deals/limits.ts";
@@ -446,8 +447,10 @@ test.serial("an offline party stops only its own deals, and gets them back after
 });
 
 test.serial("deal routes need a token with their own scopes", async (t) => {
+  // On other systems than Linux, as-own-user.ts would add a token to a request without the header.
+  const withoutToken = knowsUsers() ? {} : { Authorization: "" };
   const status = async (token: string | undefined, path: string, body?: object) => {
-    const headers = { Authorization: token === undefined ? "" : `Bearer ${token}` };
+    const headers = token === undefined ? withoutToken : { Authorization: `Bearer ${token}` };
     const sending = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
     return (await fetch(`${north.url}/v1/deals${path}`, { headers, ...sending })).status;
   };
