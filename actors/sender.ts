@@ -56,8 +56,8 @@ export type Mail =
   | { readonly kind: "send"; readonly message: Outgoing }
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
-  /** From receiver: this node's part of a batch, which the leader has signed. */
-  | { readonly kind: "pass"; readonly to: readonly NodeId[]; readonly frame: Uint8Array }
+  /** From receiver: this node's part of a batch, which the leader has signed. Peers wait for it for `waitMs`. */
+  | { readonly kind: "pass"; readonly to: readonly NodeId[]; readonly frame: Uint8Array; readonly waitMs: number }
   /** From receiver: which answers a client wants. */
   | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode; readonly isShort?: true }
   /** From consensus: the leader that this node follows or is. */
@@ -68,11 +68,20 @@ export type Mail =
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
 
+/**
+ * Bulk has a connection of its own to each peer, so that no vote, ping or election waits behind it. A priority within one connection
+ * would not do: a frame can have megabytes, and the operating system queues as much again.
+ */
+export type Bulk = {
+  /** The frame is dropped if it has not begun to leave within this time. */
+  readonly keepMs: number;
+};
+
 export type Io = {
   /** Signs `input`, which stands for the messages `signed` (see wire/signature-input.ts). Only tests use `signed`. */
   readonly sign: (input: Uint8Array, ...signed: Uint8Array[]) => Uint8Array;
   /** Queues a frame for a peer; if the queue is full, the oldest frames are dropped. */
-  readonly transmit: (to: NodeId, frame: Uint8Array) => void;
+  readonly transmit: (to: NodeId, frame: Uint8Array, bulk?: Bulk) => void;
 };
 
 export type State = {
@@ -124,7 +133,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "pass":
       tally(state.counters, "parts passed on");
-      for (const node of mail.to) state.io.transmit(node, mail.frame);
+      for (const node of mail.to) state.io.transmit(node, mail.frame, { keepMs: mail.waitMs });
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
@@ -231,10 +240,20 @@ function sendOut(state: State, message: Outgoing): Post[] {
   const hinted = hintedFrame(state, message, frame);
   if (message.kind === "append" && message.entries) tally(state.counters, "bytes of batches", hinted.length);
   const holders = message.kind === "append" ? sendParts(state, message, hinted) : [];
+  const bulk = bulkOf(message);
   for (const node of recipients(state, message.to)) {
-    if (!holders.includes(node)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame);
+    if (!holders.includes(node)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame, bulk);
   }
   return includesSelf(state, message.to) ? ownVote(body, signature) : [];
+}
+
+/**
+ * Relays and fetched entries are bulk. A leader's AEs and its own parts are not: they have to keep their order with its heartbeats, and
+ * the link window keeps their queue short.
+ */
+function bulkOf(message: Outgoing): Bulk | undefined {
+  const isBulk = message.kind === "relay" || (message.kind === "sync" && message.segments.length > 0);
+  return isBulk ? { keepMs: Number.POSITIVE_INFINITY } : undefined;
 }
 
 /** Sends each holder its part of an AE's frame, and returns the holders. */

@@ -26,6 +26,8 @@ export function flawOfOpenFiles(
 
 /** A process needs these for the event loops of its threads, for its time limits, and for the files that it opens. */
 const ownFiles = 256;
+/** A node dials each peer twice: for the protocol, and for bulk (actors/sender.ts). */
+export const connectionsPerPeer = 2;
 /** The most connections of one listener: several for each peer, or many clients. */
 const connectionsMax = 1024;
 

@@ -36,9 +36,10 @@ export type DialerStats = {
 export type Dialer = {
   /**
    * Queues a frame, connected or not; the frame must not change until it is sent. A full queue drops its oldest frames. Returns false
-   * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed.
+   * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed. With `keepMs`, the
+   * frame is dropped if its write has not begun within that time.
    */
-  send(frame: Uint8Array): boolean;
+  send(frame: Uint8Array, keepMs?: number): boolean;
   /** As in the statistics, which cost more. */
   isConnected(): boolean;
   stats(): DialerStats;
@@ -80,7 +81,7 @@ export function dial(config: DialerConfig): Dialer {
   connect(state);
   const idleChecks = idleCheckMs === undefined ? undefined : setInterval(expectAnswer, idleCheckMs, state);
   return {
-    send: (frame) => send(state, frame),
+    send: (frame, keepMs) => send(state, frame, keepMs),
     isConnected: () => isConnected(state),
     stats: () => statsOf(state),
     close: (drainMs) => {
@@ -90,10 +91,10 @@ export function dial(config: DialerConfig): Dialer {
   };
 }
 
-function send(state: DialerState, frame: Uint8Array): boolean {
+function send(state: DialerState, frame: Uint8Array, keepMs: number | undefined): boolean {
   assert(state.config.protocol !== "pull", "a pull socket sends nothing");
   if (state.closing !== undefined) return false;
-  const accepted = state.outbox.offer(frame);
+  const accepted = state.outbox.offer(frame, keepMs);
   state.active?.link.wake();
   expectAnswer(state);
   return accepted;

@@ -183,8 +183,8 @@ export function passPartsTime(state: State, passedMs: number): void {
 }
 
 /**
- * Passes this node's own parts on. Each byte from the leader makes this node send many, and its votes and TOs wait behind them. So it does
- * this only for the proven leader of its term, and only within the bound on a leader's uncommitted bytes.
+ * Passes this node's own parts on. Each byte from the leader makes this node send many. So it does this only for the proven leader of
+ * its term, and only within the bound on a leader's uncommitted bytes.
  */
 export function passParts({ parts, votes, config }: State): Post[] {
   if (!parts.mayPass) return [];
@@ -198,7 +198,7 @@ export function passParts({ parts, votes, config }: State): Post[] {
     parts.passedBytes += bytes;
     batch.unpassed = undefined;
     const to = holders.filter((node) => node !== config.self && parts.readers.includes(node));
-    posts.push({ to: "sender", mail: { kind: "pass", to, frame } });
+    posts.push({ to: "sender", mail: { kind: "pass", to, frame, waitMs: parts.waitMs } });
   }
   return posts;
 }

@@ -37,8 +37,8 @@ export type PeerEntrance = {
 /** A peer is not read while more than this waits in the lanes; then it is read again below `waitingLow`. */
 const waitingMax = { frames: 4096, bytes: 16 * 1024 * 1024 } as const;
 const waitingLow = { frames: 1024, bytes: 4 * 1024 * 1024 } as const;
-/** The most connections of one peer with a greeting: the one in use, and one that its dialer tries. */
-const greetedMax = 2;
+/** The most connections of one peer with a greeting: the main one, the one for bulk, and a replacement for each. */
+const greetedMax = 4;
 /** The most spare votes kept. Further ones are dropped, as on a network: nodes repeat their votes. */
 const spareMax = 5120;
 

@@ -84,7 +84,7 @@ export function peerOf(peers: Peers, connection: number, { opened }: Admitted, i
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
   const greeting = greetingIn(opened.body);
   const hasChanged = greeting.throughLeaderFrom !== peer.lastGreeting?.throughLeaderFrom;
-  // A dialer also opens a second connection just to test the network.
+  // A node also opens a connection for bulk, and further ones just to test the network.
   if (peer.greeted && (peer.connections.size === 1 || hasChanged)) {
     peer.lastGreeting = greeting;
     peers.greetings.set(peer.node, greeting);

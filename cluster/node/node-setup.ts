@@ -5,7 +5,7 @@ import { readBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
-import { connectionsEach, flawOfServiceFiles, openFilesLimit } from "../../config/open-files.ts";
+import { connectionsEach, connectionsPerPeer, flawOfServiceFiles, openFilesLimit } from "../../config/open-files.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 import { heartbeatScale, sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
 import { makeFolder } from "../../ledger/inherit-owner.ts";
@@ -89,5 +89,6 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
 
 /** Whatever the limit is, all peers and a few clients must find a place. */
 function connectionsOf({ peers }: NodeConfig, nodes: number, openFiles: number): number {
-  return Math.max(peers.length + 8, connectionsEach(2 * nodes, nodes * peers.length, openFiles));
+  const ofPeers = connectionsPerPeer * peers.length;
+  return Math.max(ofPeers + 8, connectionsEach(2 * nodes, nodes * ofPeers, openFiles));
 }

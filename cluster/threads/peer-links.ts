@@ -3,11 +3,12 @@
  * in the configuration, which is tried while nobody answers there: the node may have moved.
  */
 
+import type { Bulk } from "../../actors/sender.ts";
 import { because } from "../../config/files/because.ts";
 import { idleCheckMs } from "../../config/links.ts";
-import { type Address, addressAt, parseAddress } from "../../transport/address.ts";
+import { addressAt, parseAddress } from "../../transport/address.ts";
 import { type Dialer, dial } from "../../transport/dialer.ts";
-import { connectMs } from "../../transport/dialer-connections.ts";
+import { connectMs, type DialerConfig } from "../../transport/dialer-connections.ts";
 import { removedNodes } from "../../wire/configuration.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Configuration, NodeId } from "../../wire/types.ts";
@@ -15,7 +16,12 @@ import type { ReportHealth } from "../status/node-parts.ts";
 import type { PeerStatus } from "../status/node-status.ts";
 import type { NodeSetup } from "./boot.ts";
 
-type Link = { readonly url: string; readonly dialer: Dialer };
+type Link = {
+  readonly url: string;
+  readonly dialer: Dialer;
+  /** Dialed at the first frame of bulk. A healthy cluster with wide links has none. */
+  bulk: Dialer | undefined;
+};
 
 export type PeerLinks = {
   readonly setup: Pick<NodeSetup, "self" | "peers" | "tls" | "queueBytesMax" | "timeoutScale">;
@@ -77,7 +83,7 @@ export function followConfiguration(links: PeerLinks, configuration: Configurati
       );
     const known = byNode.get(node);
     if (known?.url === url) continue;
-    void known?.dialer.close(0);
+    void closeDialers(known, 0);
     byNode.delete(node);
     const failure = open(links, node, url);
     if (failure !== undefined) failures.push(failure);
@@ -90,21 +96,40 @@ export function followConfiguration(links: PeerLinks, configuration: Configurati
   }
 }
 
+/** Queues a frame for a node, if it has a link. */
+export function transmit(links: PeerLinks, node: NodeId, frame: Uint8Array, bulk: Bulk | undefined): void {
+  const link = links.byNode.get(node);
+  if (link === undefined) return;
+  if (bulk === undefined) link.dialer.send(frame);
+  else {
+    link.bulk ??= dial(dialerConfig(links, node, link.url));
+    link.bulk.send(frame, bulk.keepMs);
+  }
+}
+
 /** A validator without a usable address has no link, but still counts towards the size of a quorum. */
 export function validatorLinks({ configured, validators, byNode }: PeerLinks): PeerStatus[] {
   return [...configured.keys()]
     .filter((id) => validators.has(id))
     .map((id) => {
-      const stats = byNode.get(id)?.dialer.stats();
-      if (stats === undefined) return { id, connected: false, queuedBytes: 0, sentBytes: 0, dropped: 0 };
-      const { connected, awayMs, queuedBytes, sentBytes, dropped } = stats;
-      return { id, connected, queuedBytes, sentBytes, dropped, silentMs: Math.round(awayMs) };
+      const link = byNode.get(id);
+      if (link === undefined) return { id, connected: false, queuedBytes: 0, sentBytes: 0, dropped: 0 };
+      const main = link.dialer.stats();
+      const bulk = link.bulk?.stats();
+      const sum = (name: "queuedBytes" | "sentBytes" | "dropped"): number => main[name] + (bulk?.[name] ?? 0);
+      const counts = { queuedBytes: sum("queuedBytes"), sentBytes: sum("sentBytes"), dropped: sum("dropped") };
+      return { id, connected: main.connected, ...counts, silentMs: Math.round(main.awayMs) };
     });
+}
+
+/** Only the main connection may drain: a closing node's last votes and TOs matter, and its bulk does not. */
+async function closeDialers(link: Link | undefined, drainMs: number): Promise<void> {
+  await Promise.all([link?.dialer.close(drainMs), link?.bulk?.close(0)]);
 }
 
 function closeLink({ byNode, leaving }: PeerLinks, node: NodeId): void {
   leaving.delete(node);
-  void byNode.get(node)?.dialer.close(0);
+  void closeDialers(byNode.get(node), 0);
   byNode.delete(node);
 }
 
@@ -113,8 +138,8 @@ function open(links: PeerLinks, node: NodeId, url: string): string | undefined {
   const { byNode } = links;
   try {
     if (url === "") throw new Error("no address is known");
-    const otherwise = () => addressAt(links.configured.get(node));
-    byNode.set(node, { url, dialer: dialPeer(links, node, url, otherwise) });
+    const dialer = dial({ ...dialerConfig(links, node, url), onRefused: () => links.onRefused(node) });
+    byNode.set(node, { url, dialer, bulk: undefined });
     return undefined;
   } catch (error) {
     // The configuration may be wrong, but the node must go on: only a change can correct it.
@@ -124,23 +149,19 @@ function open(links: PeerLinks, node: NodeId, url: string): string | undefined {
 
 export async function closeLinks({ byNode, leaving }: PeerLinks): Promise<void> {
   for (const timer of leaving.values()) clearTimeout(timer);
-  await Promise.all([...byNode.values()].map(({ dialer }) => dialer.close(200)));
+  await Promise.all([...byNode.values()].map((link) => closeDialers(link, 200)));
 }
 
-function dialPeer(
-  { setup: { tls, queueBytesMax, timeoutScale = 1 }, backoffMs, greetingFor, onRefused }: PeerLinks,
-  node: NodeId,
-  url: string,
-  otherwise: () => Address | undefined,
-): Dialer {
+function dialerConfig(links: PeerLinks, node: NodeId, url: string): DialerConfig {
+  const { setup, backoffMs, greetingFor } = links;
+  const { tls, queueBytesMax, timeoutScale = 1 } = setup;
   const parsed = parseAddress(url);
   if (!parsed.ok) throw new Error(parsed.reason);
-  return dial({
+  return {
     address: parsed.address,
-    otherwise,
+    otherwise: () => addressAt(links.configured.get(node)),
     protocol: "push",
     greeting: greetingFor(node),
-    onRefused: () => onRefused(node),
     ...(parsed.address.scheme === "tls+tcp" && tls !== undefined ? { tls } : {}),
     limits: {
       queueBytesMax,
@@ -154,5 +175,5 @@ function dialPeer(
     checkMs: checkMs * timeoutScale,
     idleCheckMs: idleCheckMs * timeoutScale,
     keepMs: keepMs * timeoutScale,
-  });
+  };
 }

@@ -2,16 +2,15 @@
 
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
-import { receive, type State, start } from "../../actors/sender.ts";
+import { type Io, receive, type State, start } from "../../actors/sender.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import { seal } from "../../wire/signature-input.ts";
-import type { NodeId } from "../../wire/types.ts";
 import { healthReporter } from "../status/node-parts.ts";
 import type { Boot, SenderControl } from "./boot.ts";
-import { closeLinks, createPeerLinks, followConfiguration, validatorLinks } from "./peer-links.ts";
+import { closeLinks, createPeerLinks, followConfiguration, transmit, validatorLinks } from "./peer-links.ts";
 import { sharedPart } from "./shared-parts.ts";
 
 export async function host({ setup, ports, observer, notes, shared }: Boot): Promise<SenderControl> {
@@ -28,7 +27,7 @@ export async function host({ setup, ports, observer, notes, shared }: Boot): Pro
     advise: healthReporter("addresses", (note) => notes.postMessage(note)),
     onRefused: (node) => shell.send({ to: "consensus", mail: { kind: "refused", node } }),
   });
-  const io = { sign, transmit: (to: NodeId, frame: Uint8Array) => links.byNode.get(to)?.dialer.send(frame) };
+  const io: Io = { sign, transmit: (to, frame, bulk) => transmit(links, to, frame, bulk) };
   let state: State | undefined;
   const behaviour = {
     receive: (mail: Mailbox["sender"]) => {

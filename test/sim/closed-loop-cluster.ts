@@ -5,6 +5,7 @@
 
 import type { Entrance } from "../../actors/receiver/admission.ts";
 import type { Members } from "../../actors/receiver/members.ts";
+import type { Bulk } from "../../actors/sender.ts";
 import { scaledLimits } from "../../client/client.ts";
 import { chooseVoting } from "../../cluster/node/choose-rounds.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
@@ -52,6 +53,8 @@ export type ClosedLoopClusterOptions = {
   readonly seed?: number;
   /** The rate of each node's link in each direction, for all peers and clients together. */
   readonly linkBitsPerSecond?: number;
+  /** The rate of one direction of one node's link, where it differs. It is asked for each packet, so it may change. */
+  readonly rateOf?: (node: number, direction: "up" | "down") => number | undefined;
   /** Between any two members. Default: 1. */
   readonly roundTripMs?: number;
   readonly timeoutScale?: number;
@@ -175,7 +178,8 @@ export function createClosedLoopCluster(
     }),
   );
   const clients: Client[] = [];
-  const link = (): NarrowLink => narrowLink(schedule, options.linkBitsPerSecond);
+  const link = (node: number, direction: "up" | "down"): NarrowLink =>
+    narrowLink(schedule, () => options.rateOf?.(node, direction) ?? options.linkBitsPerSecond);
   const state: State = {
     crypto,
     members,
@@ -187,7 +191,7 @@ export function createClosedLoopCluster(
     liars: new Map(),
     holds: new Map(options.holds),
     options,
-    links: nodes.map(() => ({ up: link(), down: link() })),
+    links: nodes.map(({ id }) => ({ up: link(id, "up"), down: link(id, "down") })),
     threads: threadsOf(nodes, schedule, options),
     frames: { client: 0, peer: 0 },
   };
@@ -250,31 +254,38 @@ function lairOf(state: State, liars: readonly NodeId[]): PeerLair {
     choose: seeded(options.seed ?? 1, "adversary"),
     sign: (signer, body) => signAs(state, signer, body),
     send: (from, to, frame) => putOnLink(state, from, to, frame),
-    sendAside: (from, to, signer, frame) => putOnLink(state, from, to, frame, asideConnections + signer),
+    sendAside: (from, to, signer, frame) => putOnLink(state, from, to, frame, undefined, asideConnections + signer),
     later: schedule.after,
     actors: (id) => nodes[id]?.actors,
   };
 }
 
-function transmit(state: State, from: NodeId, to: NodeId, frame: Uint8Array): void {
+function transmit(state: State, from: NodeId, to: NodeId, frame: Uint8Array, bulk: Bulk | undefined): void {
   const { adversary, members } = state;
   const opened = adversary && open(splitHints(frame).envelope, members.cluster);
   if (adversary === undefined || !opened?.ok) {
-    putOnLink(state, from, to, frame);
+    putOnLink(state, from, to, frame, bulk);
     return;
   }
   const envelope = { from, to, copy: 0, frame, body: opened.value.body };
   for (const said of adversary.liars.includes(from) ? adversary.rewrite(envelope) : [envelope])
-    putOnLink(state, from, said.to, said.frame);
+    putOnLink(state, from, said.to, said.frame, bulk);
   adversary.overhear(envelope);
 }
 
-function putOnLink(state: State, from: number, to: number, frame: Uint8Array, connection = from + 1): void {
+function putOnLink(
+  state: State,
+  from: number,
+  to: number,
+  frame: Uint8Array,
+  bulk?: Bulk,
+  connection = from + 1,
+): void {
   if (state.options.isBroken?.(from, to)) return;
   const copy = frame.slice();
   const arrive = () =>
     hold(state, to, "in", { node: from }, copy, () => enterNode(state, to, "peer", connection, copy));
-  hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive));
+  hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive, bulk));
 }
 
 function threadsOf(nodes: readonly SimNode[], schedule: Schedule, { processors }: ClosedLoopClusterOptions): Thread[] {
@@ -333,7 +344,7 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): O
     },
     clock: rightClocks(schedule.now).read,
     remember: (durable) => durable,
-    transmit: (from, to, frame) => transmit(state, from, to, frame),
+    transmit: (from, to, frame, bulk) => transmit(state, from, to, frame, bulk),
     close: (node, connection) => {
       if (connection >= asideConnections) schedule.after(0, () => closeConnection(node, connection));
     },
@@ -381,11 +392,14 @@ function carry(
   to: number,
   frame: Uint8Array,
   arrive: () => void,
+  bulk?: Bulk,
 ): void {
-  const [up, down] = [links[from]?.up, links[to]?.down];
-  const travel = (): void =>
-    wires(`${from} to ${to}`, roundTripMs / 2, down ? () => down(from, frame.length, arrive) : arrive);
-  const leave = up === undefined ? travel : () => up(to, frame.length, travel);
+  const up = links[from]?.up;
+  const down = links[to]?.down;
+  const connectionWith = (other: number): number => 2 * other + (bulk === undefined ? 0 : 1);
+  const enter = down === undefined ? arrive : () => down(connectionWith(from), frame.length, arrive);
+  const travel = (): void => wires(`${from} to ${to}`, roundTripMs / 2, enter);
+  const leave = up === undefined ? travel : () => up(connectionWith(to), frame.length, travel, bulk?.keepMs);
   if (threads[from] === undefined) leave();
   else sendOut(threads[from], leave);
 }

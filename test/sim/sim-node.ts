@@ -85,7 +85,7 @@ export type Surroundings = {
   readonly clock?: (node: SimNode) => { readonly time: number; readonly now: number };
   readonly askReader?: (question: Question) => void;
   readonly remember: (durable: Durable) => Durable;
-  readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array) => void;
+  readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array, bulk?: sender.Bulk) => void;
   readonly reply: (from: NodeId, connection: number, frame: Uint8Array) => void;
   /** The receiver ends a client's connection. */
   readonly close?: (node: SimNode, connection: number) => void;

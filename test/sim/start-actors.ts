@@ -177,7 +177,7 @@ function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): send
         return around.crypto.engine.sign(input, secretSeed);
       },
       // A crash may have come after an earlier frame of the same message.
-      transmit: (to, frame) => (isAlive(life) ? around.transmit(node.id, to, frame) : undefined),
+      transmit: (to, frame, bulk) => (isAlive(life) ? around.transmit(node.id, to, frame, bulk) : undefined),
     },
   );
 }

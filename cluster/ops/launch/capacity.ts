@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { flawOfOpenFiles, flawOfServiceFiles, openFilesLimit } from "../../../config/open-files.ts";
+import { connectionsPerPeer, flawOfOpenFiles, flawOfServiceFiles, openFilesLimit } from "../../../config/open-files.ts";
 import { memoryLimit } from "../../../config/processors.ts";
 import { showBytes } from "../../status/show-bytes.ts";
 
@@ -16,7 +16,7 @@ const sharingBytes = { idle: 4 * 2 ** 20, flooded: 24 * 2 ** 20 } as const;
 /** For each node, the launcher has three pipes, a log and a control socket. A node needs fewer files for each peer. */
 const filesPerNode = 5;
 const ownFiles = 40;
-/** A node in a shared process has both connections of each peer open, and these files: its store, its lock and its listeners. */
+/** A node in a shared process has connections to and from each peer, and these files: its store, its lock and its listeners. */
 const filesOfNode = 16;
 /** A gateway and a few programs. */
 const usualClients = 4;
@@ -58,7 +58,7 @@ export function flawOfSharedFiles(
 ): string | undefined {
   if (processes >= nodes) return undefined;
   const sharing = Math.ceil(nodes / processes);
-  const ofNode = 2 * (nodes - 1) + clients + filesOfNode;
+  const ofNode = 2 * connectionsPerPeer * (nodes - 1) + clients + filesOfNode;
   const fitting = Math.floor((openFiles - ownFiles) / ofNode);
   const remedy = fitting > 0 ? `use more --processes (at least ${Math.ceil(nodes / fitting)})` : "use fewer nodes";
   return flawOfOpenFiles(
