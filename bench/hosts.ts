@@ -1,5 +1,6 @@
 /** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
 
+import { Stop } from "../cli/stop.ts";
 import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { extentsOf } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
@@ -7,7 +8,7 @@ import { requireQuorum } from "./harness/sweep.ts";
 import { estimatedSeconds, inTurns } from "./harness/take-turns.ts";
 import { at, demoOf, runsTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { busiestMetric, limitMetric, measureOnHosts, type Network, networkName, turnsOf } from "./links/hosts-part.ts";
-import { namespacesObstacle } from "./links/network-namespace.ts";
+import { namespacesObstacle, usualTcp } from "./links/network-namespace.ts";
 import { dotPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
@@ -20,6 +21,7 @@ export type HostsFlags = CommonFlags &
     readonly open?: number;
     readonly mbit?: number;
     readonly delay?: number;
+    readonly tcp?: string;
   };
 
 /** Each differs from the first in either bandwidth or delay. */
@@ -48,13 +50,16 @@ const openBySize = 2048;
 
 async function measure(flags: HostsFlags, session: Session): Promise<Measured | undefined> {
   const { accounts, ...base } = flags.quick ? quick : full;
-  const { nodes: counts = [4], down = 0, mbit, delay, runs = base.runs } = flags;
+  const { nodes: counts = [4], down = 0, mbit, delay, tcp = usualTcp, runs = base.runs } = flags;
   for (const nodes of counts) requireQuorum(nodes, down);
-  const obstacle = namespacesObstacle();
+  // Every kernel has Reno. So a machine without namespaces is skipped, and an algorithm that it lacks is refused.
+  const obstacle = namespacesObstacle("reno");
   if (obstacle !== undefined) {
     session.say(`hosts: skipped, since ${obstacle}`);
     return undefined;
   }
+  const refusal = namespacesObstacle(tcp);
+  if (refusal !== undefined) throw new Stop(refusal);
   const isBySize = counts.length > 1;
   const open = flags.open ?? (isBySize ? openBySize : undefined);
   const sizes = { ...base, runs, ...(open && { open }), ...extentsOf(flags).settings };
@@ -73,13 +78,20 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
         down,
         isBySize,
         network,
+        tcp,
         workloads: [load],
         sizes,
       })),
     ),
   );
   const shape = isBySize ? { nodes: counts, ...chosen } : { nodes: at(counts, 0) };
-  const settings = { ...settingsOf(isBySize ? at(workloads, 0) : workload), ...shape, ...(down && { down }), ...sizes };
+  const settings = {
+    ...settingsOf(isBySize ? at(workloads, 0) : workload),
+    ...shape,
+    tcp,
+    ...(down && { down }),
+    ...sizes,
+  };
   const xName = isBySize ? "nodes" : "links";
   session.plan(
     settings,
@@ -109,6 +121,7 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   });
   const notes = [
     "each node's link has this rate in each direction; the clients' is not limited. All hosts share this machine's processors.",
+    `TCP's congestion control was ${tcp}.`,
     "relays on a thread of their own delay every connection, one way by the time given; they lose nothing.",
     "elections and planned hand-overs include those of the warm-up; leader changes are those of the measured floods.",
   ];

@@ -25,6 +25,8 @@ export type HostsJob = {
   /** Only floods of single commands, with the figures of the links. */
   readonly isBySize?: boolean;
   readonly network: Network;
+  /** TCP's congestion control; `usualTcp` unless given. */
+  readonly tcp?: string;
   readonly workloads: readonly Workload[];
   readonly sizes: OutsideSizes;
 };
@@ -44,7 +46,7 @@ if (import.meta.main) await answerJob(measureInside);
 export async function measureOnHosts(job: HostsJob, session: Session): Promise<HostsFigures> {
   const { engine, random, signal, journal } = session;
   const set = withSharedLayout(job.nodes, session);
-  using made = mustHave(makeHosts(job.nodes, job.network.mbit));
+  using made = mustHave(makeHosts(job.nodes, job.network.mbit, job.tcp));
   const [program = "", ...args] = [...made.bridge.enter, process.execPath, moduleFile("bench/links/hosts-part")];
   const inner: InnerJob = { ...job, hosts: made.hosts, engine, set, seed: random.below(2 ** 32) };
   const reply = await askProcess<InnerJob, Reply>([program, ...args], inner, signal);

@@ -156,6 +156,7 @@ function conditionSentences(file: RunFile): string[] {
   const sentences = [`Juno ran on Node.js ${node.slice(1)}, with the signature engine \`${engine}\`.`];
   if (syncMs !== undefined)
     sentences.push(`The quickest sync on ${storage} took less than ${Math.floor(syncMs) + 1} ms.`);
+  if (file.settings.tcp !== undefined) sentences.push(`TCP's congestion control was \`${file.settings.tcp}\`.`);
   if (clusters.length === 0) return sentences;
   const leaders =
     changes === 0

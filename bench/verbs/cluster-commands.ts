@@ -216,6 +216,12 @@ export const historyCommand: Command<Context> = buildCommand<HistoryFlags, [], C
   },
 });
 
+/** Linux keeps 15 characters of such a name. */
+function algorithmOf(text: string): string {
+  if (/^\w{1,15}$/.test(text)) return text;
+  throw new RangeError("must be the name of one algorithm, such as cubic or bbr");
+}
+
 export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Context>({
   loader: loaderOf<HostsFlags>(async () => (await import("../hosts.ts")).hostsBenchmark),
   parameters: {
@@ -232,6 +238,13 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
         10_000,
       ),
       delay: countFlag("Milliseconds one way (0 and 40 in turn)", 0, 200),
+      tcp: {
+        kind: "parsed",
+        parse: algorithmOf,
+        brief: "TCP's congestion control on all links, such as bbr (cubic)",
+        placeholder: "algorithm",
+        optional: true,
+      },
       ...extentFlags,
       ...workloadFlags,
       workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },

@@ -66,7 +66,8 @@ const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial
 withHosts("hosts: a command alone takes the link's delay both ways (needs root and iproute2)", async (t) => {
   const line =
     "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20 --set consensus.timeoutScale=60";
-  const { rows } = await measured(t, line);
+  const { rows, settings } = await measured(t, line);
+  t.is(settings.tcp, "cubic");
   t.true(oneOf(rows, "latency p50", "demo, one at a time") >= 60);
   t.is(oneOf(rows, "elections"), 0);
 });

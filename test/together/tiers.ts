@@ -84,6 +84,7 @@ export const areas: Readonly<Record<string, Area>> = {
     files: [
       "bench/{comparisons,cores,parts,peers,pictures,shaped}",
       "e2e/bench-*",
+      "links/hosts",
       "pages/experiment",
       "pages/help/bench",
       "processes/bench",
