@@ -8,6 +8,7 @@ import { type Client, connect, createClient, disconnect, receive, restart, sendW
 import { clientName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
+import type { NodeLinks } from "./node-links.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import { inOrder, type Pace, type Schedule } from "./schedule.ts";
@@ -21,6 +22,7 @@ type Around = {
   readonly options: Options;
   readonly nodes: readonly SimNode[];
   readonly schedule: Schedule;
+  readonly links: NodeLinks;
   readonly choose: Random;
   /** Clients whose keys an adversary holds; they send nothing by themselves. */
   readonly held: ReadonlySet<ClientId>;
@@ -240,21 +242,22 @@ function toNode(traffic: State, connection: number, to: NodeId, frame: Uint8Arra
   for (const node of traffic.nodes) {
     if (node.id !== to) continue;
     const arrive = (): void => node.actors && traffic.arrive(node, connection as ClientId, frame);
-    if (traffic.options.streams && traffic.clients.has(connection)) stream(traffic, connection, node, arrive);
-    else travel(traffic, arrive);
+    if (traffic.options.streams && traffic.clients.has(connection)) stream(traffic, connection, node, frame, arrive);
+    else traffic.links.withClient(node.slot, "down", connection, frame.length, () => travel(traffic, arrive));
   }
 }
 
 /** As over TCP, a frame arrives only if all earlier ones of its connection have. */
-function stream(traffic: State, connection: number, node: SimNode, arrive: () => void): void {
-  const { streams, wires, choose, options, healed } = traffic;
+function stream(traffic: State, connection: number, node: SimNode, frame: Uint8Array, arrive: () => void): void {
+  const { streams, links, wires, choose, options, healed } = traffic;
   const name = key(node.id, node.copy, connection);
   const open = streams.get(name);
-  wires(name, 0.1 + choose.next() * 3, () => {
+  const end = (): void => {
     if (open?.life !== node.life || streams.get(name) !== open) return;
     if (healed() || !choose.chance(options.clientLoss / 4)) arrive();
     else close(traffic, node, connection);
-  });
+  };
+  links.withClient(node.slot, "down", connection, frame.length, () => wires(name, 0.1 + choose.next() * 3, end));
 }
 
 function reconnect({ streams }: State, connection: number, client: Client, node: SimNode): void {
@@ -265,7 +268,9 @@ function reconnect({ streams }: State, connection: number, client: Client, node:
 
 function answer(traffic: State, from: SimNode, connection: number, frame: Uint8Array): void {
   const client = traffic.clients.get(connection);
-  if (client !== undefined) travel(traffic, () => receive(client, from.id, frame));
+  if (client === undefined) return;
+  const leave = (): void => travel(traffic, () => receive(client, from.id, frame));
+  traffic.links.withClient(from.slot, "up", connection, frame.length, leave);
 }
 
 /** Runs `arrive` when a frame between a client and a node arrives, unless the frame is lost. */

@@ -19,6 +19,7 @@ import { createMarkers } from "./markers.ts";
 import { createMembership } from "./membership.ts";
 import { createNetwork } from "./network.ts";
 import { planNodeFaults } from "./node-faults.ts";
+import { createNodeLinks } from "./node-links.ts";
 import { planChanges } from "./operator.ts";
 import { type Options, swarm } from "./options.ts";
 import { createSchedule } from "./schedule.ts";
@@ -47,8 +48,9 @@ export function createStage(run: Run): Stage {
   const healed = (): boolean => stage.healed;
   const trace = createTrace(() => nodes, schedule.now, run.trace);
   const membership = createMembership(members);
+  const links = createNodeLinks({ options, schedule, nodes, choose: tape.stream("links") });
   const clients = createClients({
-    ...{ crypto, membership, options, nodes, schedule, healed },
+    ...{ crypto, membership, options, nodes, schedule, links, healed },
     choose: tape.stream("clients"),
     held: new Set(cast.clients),
     event: () => stage.events,
@@ -74,7 +76,7 @@ export function createStage(run: Run): Stage {
   };
   const marks = createMarkers();
   const network = createNetwork({
-    ...{ slots, options, schedule },
+    ...{ slots, options, schedule, links },
     choose: tape.stream("network"),
     arrive: (from, to, frame) => {
       const node = nodes[to];

@@ -37,7 +37,7 @@ const formerLossy = {
 const growing = { ...calm, nodes: 1, changeEveryMs: 150, commands: 4, faultMs: 1_000 };
 
 /** Narrow links, and nodes that pause. */
-const congested = { ...calm, bandwidth: 2, burst: 60, pauseEveryMs: 200, pauseMs: 100, faultMs: 3_000 };
+const congested = { ...calm, linkBitsPerSecond: 50_000, burst: 60, pauseEveryMs: 200, pauseMs: 100, faultMs: 3_000 };
 
 /** Nodes that stay down while the others prune and change the members. */
 const leftBehind = {
@@ -117,7 +117,7 @@ const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<O
     options: congested,
     saved: [],
     seedMax: 50,
-    searchedFor: ["N11 a link's queue is full", "P06 a leader pauses"],
+    searchedFor: ["N11 a frame waits in links for an election timeout", "P06 a leader pauses"],
   },
   {
     name: "leftBehind",

@@ -14,7 +14,7 @@ const allowedMs = 1200;
 const options = {
   ...{ nodes: 4, clients: 2, processes: 1, commands: 5, faultMs, changeEveryMs: 700, burst: 0, batches: 0 },
   ...{ clientLoss: 0.05, streams: false, clientRestartEveryMs: 0, steadyEveryMs: 0, checkpointEvery: 0 },
-  ...{ loss: 0, corrupt: 0, delayMs: 1, distanceMs: 1, heavyTail: 0, bandwidth: 0, cutEveryMs: 0, syncMs: 1 },
+  ...{ loss: 0, corrupt: 0, delayMs: 1, distanceMs: 1, heavyTail: 0, linkBitsPerSecond: 0, cutEveryMs: 0, syncMs: 1 },
   ...{ crashEveryMs: 0, allDownEveryMs: 0, pauseEveryMs: 0, jumpEveryMs: 0, slipEveryMs: 0, sourceLie: "" },
 };
 

@@ -1,7 +1,9 @@
 /**
- * The network between nodes. On each directed link it loses, delays, duplicates, replays, damages or blocks frames. Once healed it delivers
- * everything in order and quickly.
+ * The network between nodes. A frame first passes the links of both nodes (node-links.ts). Then the network loses, delays, duplicates,
+ * replays, damages or blocks it. Once healed it delivers everything quickly, and in the order of its connection.
  */
+import type { Bulk } from "../../actors/sender.ts";
+import type { NodeLinks } from "./node-links.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
@@ -10,8 +12,8 @@ import type { Schedule } from "./schedule.ts";
 export type CutMode = "lose" | "hold";
 
 export type Network = {
-  /** Sends a frame from one slot to another. */
-  readonly send: (from: number, to: number, frame: Uint8Array) => void;
+  /** Sends a frame from one slot to another. Bulk has a connection of its own. */
+  readonly send: (from: number, to: number, frame: Uint8Array, bulk: Bulk | undefined) => void;
   /** Cuts links until `restore` is called for the same ones. Cuts add up. */
   readonly cut: (links: readonly Link[], mode: CutMode) => void;
   readonly restore: (links: readonly Link[], mode: CutMode) => void;
@@ -43,8 +45,10 @@ export type NetworkTally = {
   held: number;
   /** Times that held frames arrived all at once. */
   bursts: number;
-  /** Dropped because the sender's queue was full. */
-  full: number;
+  /** Waited in the nodes' links for longer than an election timeout. */
+  queued: number;
+  /** Arrived before bulk that had left earlier, although each connection keeps its order. */
+  bulkOvertaken: number;
 };
 
 export type Link = { readonly from: number; readonly to: number };
@@ -54,26 +58,27 @@ type Surroundings = {
   readonly options: Options;
   readonly choose: Random;
   readonly schedule: Schedule;
+  readonly links: NodeLinks;
   readonly arrive: (from: number, to: number, frame: Uint8Array) => void;
 };
 
 /** Frames that the network remembers for replays. */
 const remembered = 256;
-/** A frame that would wait longer than this is dropped: the sender's queue is full. */
-const queueMs = 2_000;
 /** The longest delay of any frame. */
 const delayMsMax = 5_000;
+
+type Sent = Link & { readonly frame: Uint8Array; readonly isBulk: boolean };
 
 type State = Surroundings & {
   /** By link: how many cuts lose its frames, and how many hold them. */
   readonly losing: Uint16Array;
   readonly holding: Uint16Array;
-  readonly held: Map<number, Uint8Array[]>;
+  readonly held: Map<number, Sent[]>;
+  /** By connection: two for each link. */
   readonly lastArrival: Float64Array;
   /** Where frames overtake each other: nothing waits for these. */
   readonly latest: Float64Array;
-  readonly busyUntil: Float64Array;
-  readonly past: { readonly from: number; readonly to: number; readonly frame: Uint8Array }[];
+  readonly past: Sent[];
   sent: number;
   delayedUntilMs: number;
   exiled: ReadonlySet<number> | undefined;
@@ -91,9 +96,8 @@ export function createNetwork(around: Surroundings): Network {
     losing: new Uint16Array(links),
     holding: new Uint16Array(links),
     held: new Map(),
-    lastArrival: new Float64Array(links),
+    lastArrival: new Float64Array(2 * links),
     latest: new Float64Array(links),
-    busyUntil: new Float64Array(links),
     past: [],
     sent: 0,
     delayedUntilMs: 0,
@@ -103,13 +107,14 @@ export function createNetwork(around: Surroundings): Network {
     tally: emptyTally(),
   };
   return {
-    send: (from, to, frame) => send(net, from, to, frame),
+    send: (from, to, frame, bulk) => send(net, { from, to, frame, isBulk: bulk !== undefined }, bulk),
     cut: (cut, mode) => {
       const counts = mode === "lose" ? net.losing : net.holding;
       for (const { from, to } of cut) counts[from * net.slots + to] = (counts[from * net.slots + to] ?? 0) + 1;
     },
     restore: (cut, mode) => restore(net, cut, mode),
     heal: (gone) => {
+      if (net.exiled === undefined) net.delayedUntilMs = Math.max(net.delayedUntilMs, net.links.widen());
       net.exiled = gone;
       for (const link of [...net.held.keys()]) letGo(net, link);
     },
@@ -142,7 +147,8 @@ function emptyTally(): NetworkTally {
     overtaking: 0,
     held: 0,
     bursts: 0,
-    full: 0,
+    queued: 0,
+    bulkOvertaken: 0,
   };
 }
 
@@ -150,14 +156,25 @@ function staysCut({ broken, slots }: State, exiled: ReadonlySet<number>, from: n
   return exiled.has(from) || exiled.has(to) || broken.has(from * slots + to);
 }
 
-function send(net: State, from: number, to: number, frame: Uint8Array): void {
-  net.tally.frames++;
+function send(net: State, sent: Sent, bulk: Bulk | undefined): void {
+  const { schedule, options, tally } = net;
+  const sentMs = schedule.now();
+  const leave = (): void => {
+    if (schedule.now() - sentMs > options.electionTicksMin * options.tickMs) tally.queued++;
+    route(net, sent);
+  };
+  tally.frames++;
+  net.links.betweenNodes(sent.from, sent.to, sent.frame.length, leave, bulk);
+}
+
+function route(net: State, sent: Sent): void {
+  const { from, to } = sent;
   if (net.exiled !== undefined) {
     if (staysCut(net, net.exiled, from, to)) net.tally.lost++;
-    else inOrder(net, from, to, frame, nextBurst(net, from, to) + 0.1 + 2 * net.choose.next());
+    else inOrder(net, sent, nextBurst(net, from, to) + 0.1 + 2 * net.choose.next());
     return;
   }
-  if (net.options.replay > 0) remember(net, from, to, frame);
+  if (net.options.replay > 0) net.past[net.sent++ % remembered] = sent;
   const link = from * net.slots + to;
   if ((net.losing[link] ?? 0) > 0 || net.choose.chance(net.options.loss)) {
     net.tally.lost++;
@@ -166,14 +183,14 @@ function send(net: State, from: number, to: number, frame: Uint8Array): void {
   if ((net.holding[link] ?? 0) > 0) {
     net.tally.held++;
     const queue = net.held.get(link);
-    if (queue === undefined) net.held.set(link, [frame]);
-    else queue.push(frame);
+    if (queue === undefined) net.held.set(link, [sent]);
+    else queue.push(sent);
     return;
   }
-  fly(net, from, to, frame);
+  fly(net, sent);
   if (net.choose.chance(net.options.duplicate)) {
     net.tally.doubled++;
-    fly(net, from, to, frame);
+    fly(net, sent);
   }
   if (net.choose.chance(net.options.replay)) replay(net);
 }
@@ -184,52 +201,39 @@ function nextBurst({ bursts, schedule, slots }: State, from: number, to: number)
   return phaseMs + bursts.everyMs * Math.ceil((schedule.now() - phaseMs) / bursts.everyMs);
 }
 
-function remember(net: State, from: number, to: number, frame: Uint8Array): void {
-  net.past[net.sent++ % remembered] = { from, to, frame };
-}
-
 function replay(net: State): void {
   if (net.past.length === 0) return;
   net.tally.replayed++;
-  const { from, to, frame } = net.choose.pick(net.past);
-  fly(net, from, to, frame);
+  fly(net, net.choose.pick(net.past));
 }
 
-function fly(net: State, from: number, to: number, whole: Uint8Array): void {
-  const frame = net.choose.chance(net.options.corrupt) ? damage(net, whole) : whole;
-  const link = from * net.slots + to;
+function fly(net: State, whole: Sent): void {
+  const sent = net.choose.chance(net.options.corrupt) ? { ...whole, frame: damage(net, whole.frame) } : whole;
+  const link = sent.from * net.slots + sent.to;
   let delay = net.options.distanceMs - Math.log(1 - net.choose.next()) * net.options.delayMs;
   if (net.choose.chance(net.options.heavyTail)) {
     net.tally.late++;
     delay = Math.min(delay * 100, delayMsMax);
   }
-  let time = net.schedule.now() + delay;
-  if (net.options.bandwidth > 0) {
-    const start = Math.max(net.schedule.now(), net.busyUntil[link] ?? 0);
-    if (start - net.schedule.now() > queueMs) {
-      net.tally.lost++;
-      net.tally.full++;
-      return;
-    }
-    net.busyUntil[link] = start + frame.length / net.options.bandwidth;
-    time += (net.busyUntil[link] ?? 0) - net.schedule.now();
-  }
+  const time = net.schedule.now() + delay;
   if (net.options.reorder) {
     if (time < (net.latest[link] ?? 0)) net.tally.overtaking++;
     else net.latest[link] = time;
-    plan(net, from, to, frame, time);
-  } else inOrder(net, from, to, frame, time);
+    plan(net, sent, time);
+  } else inOrder(net, sent, time);
 }
 
 /** As over one TCP connection. */
-function inOrder(net: State, from: number, to: number, frame: Uint8Array, time: number): void {
-  const link = from * net.slots + to;
-  const at = Math.max(time, net.lastArrival[link] ?? 0);
-  net.lastArrival[link] = at;
-  plan(net, from, to, frame, at);
+function inOrder(net: State, sent: Sent, time: number): void {
+  const main = 2 * (sent.from * net.slots + sent.to);
+  const connection = sent.isBulk ? main + 1 : main;
+  const at = Math.max(time, net.lastArrival[connection] ?? 0);
+  if (!sent.isBulk && at < (net.lastArrival[main + 1] ?? 0)) net.tally.bulkOvertaken++;
+  net.lastArrival[connection] = at;
+  plan(net, sent, at);
 }
 
-function plan(net: State, from: number, to: number, frame: Uint8Array, time: number): void {
+function plan(net: State, { from, to, frame }: Sent, time: number): void {
   if (net.exiled === undefined) net.delayedUntilMs = Math.max(net.delayedUntilMs, time);
   net.schedule.at(time, () => {
     if (net.exiled?.has(to)) return;
@@ -271,6 +275,5 @@ function letGo(net: State, link: number): void {
   const frames = net.held.get(link) ?? [];
   net.held.delete(link);
   if (frames.length > 1) net.tally.bursts++;
-  for (const frame of frames)
-    inOrder(net, Math.floor(link / net.slots), link % net.slots, frame, net.schedule.now() + 0.1);
+  for (const sent of frames) inOrder(net, sent, net.schedule.now() + 0.1);
 }

@@ -43,8 +43,11 @@ export type Options = {
   readonly duplicate: number;
   /** N04: of frames with which an older one of any link arrives again. */
   readonly replay: number;
-  /** N11: bytes in a millisecond that a link carries; 0 for any. */
-  readonly bandwidth: number;
+  /** N11: each direction of each node's link carries between once and twice this rate; 0 for any rate. */
+  readonly linkBitsPerSecond: number;
+  /** N11: the direction in which one node's link carries only that rate divided by `slowness`. */
+  readonly slowLink: "none" | "up" | "down";
+  readonly slowness: number;
   /** N12: of frames that arrive with a byte changed, or cut. */
   readonly corrupt: number;
   /** N05-N10, N13, N14: mean time between two cuts, and which kinds there are. */
@@ -188,7 +191,9 @@ export const calm: Options = {
   reorder: false,
   duplicate: 0,
   replay: 0,
-  bandwidth: 0,
+  linkBitsPerSecond: 0,
+  slowLink: "none",
+  slowness: 10,
   corrupt: 0,
   cutEveryMs: 0,
   cuts: [],
@@ -264,7 +269,7 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     reorder: choose.chance(0.5),
     duplicate: maybe(upTo(0.5)),
     replay: maybe(upTo(0.2)),
-    bandwidth: maybe(from(2, 200)),
+    linkBitsPerSecond: maybe(from(50_000, 5_000_000)),
     corrupt: maybe(upTo(0.1)),
     cutEveryMs: maybe(from(150, 1_500)),
     cuts: cutKinds.filter(() => choose.chance(0.5)),
@@ -327,6 +332,8 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     // Longer than the longest election timeout. Large clusters would spend the whole search on pings.
     burstEveryMs: choose.chance(0.15) && (given.nodes ?? drawn.nodes) <= 5 ? choose.between(900, 2_400) : 0,
     inParts: choose.chance(0.5),
+    slowLink: choose.pick(["none", "up", "down"] as const),
+    slowness: choose.between(4, 20),
     ...given,
   };
 }
@@ -352,7 +359,8 @@ export function milder(options: Options): Options[] {
     { reorder: false },
     { duplicate: 0 },
     { replay: 0 },
-    { bandwidth: 0 },
+    { linkBitsPerSecond: 0 },
+    { slowLink: "none" },
     { corrupt: 0 },
     { cutEveryMs: 0, cuts: [] },
     { crashEveryMs: 0 },

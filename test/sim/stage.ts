@@ -1,6 +1,7 @@
 /** How nodes, clients, network and liars of a run meet: each frame, start and crash passes here. */
 
 import type { Members } from "../../actors/receiver/members.ts";
+import type { Bulk } from "../../actors/sender.ts";
 import * as proto from "../../wire/gen/juno.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import type { Cast, Envelope, Tricks } from "./adversary.ts";
@@ -142,7 +143,7 @@ function envelopeOf(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array):
 }
 
 /** Sends a frame to each copy of its receiver. */
-export function put(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array): void {
+export function put(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array, bulk?: Bulk): void {
   if (stage.tricks.overhear !== undefined) {
     const envelope = envelopeOf(stage, from, to, frame);
     if (envelope !== undefined) stage.tricks.overhear(envelope);
@@ -150,7 +151,7 @@ export function put(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array):
   for (const node of stage.copies[to] ?? []) {
     const passes =
       stage.tricks.passes?.({ node: from.id, copy: from.copy }, { node: to, copy: node.copy }, frame) ?? true;
-    if (passes) stage.network.send(from.slot, node.slot, frame);
+    if (passes) stage.network.send(from.slot, node.slot, frame, bulk);
   }
   stage.faults.onFrame(from);
 }
@@ -166,14 +167,14 @@ export function putAside(stage: Stage, from: NodeId, to: NodeId, signer: NodeId,
   stage.schedule.after(stage.options.distanceMs, () => atNode(stage, node, deliver));
 }
 
-function transmit(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array): void {
+function transmit(stage: Stage, from: SimNode, to: NodeId, frame: Uint8Array, bulk: Bulk | undefined): void {
   if (stage.isHonest[from.slot] === true || stage.tricks.rewrite === undefined) {
-    put(stage, from, to, frame);
+    put(stage, from, to, frame, bulk);
     return;
   }
   const envelope = envelopeOf(stage, from, to, frame);
   const said = envelope === undefined ? [{ to, frame }] : stage.tricks.rewrite(envelope);
-  for (const one of said) put(stage, from, one.to, one.frame);
+  for (const one of said) put(stage, from, one.to, one.frame, bulk);
 }
 
 function reply(stage: Stage, from: SimNode, connection: number, frame: Uint8Array): void {
@@ -227,7 +228,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     askReader: (question) => stage.hosts?.askReader(node, question),
     remember: (durable) =>
       watched ? (stage.run.remember?.(durable) ?? durable) : (stage.tricks.remember?.(node.id, durable) ?? durable),
-    transmit: (_, to, frame) => transmit(stage, node, to, frame),
+    transmit: (_, to, frame, bulk) => transmit(stage, node, to, frame, bulk),
     reply: (_, connection, frame) => reply(stage, node, connection - 1, frame),
     close: (_, connection) => {
       stage.hosts?.onClosed(connection);
