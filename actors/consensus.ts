@@ -36,6 +36,7 @@ import { markUsed } from "../consensus/used-requests.ts";
 import type { Durable } from "../wire/durable.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { ClientId, NodeId, Term } from "../wire/types.ts";
+import { abstentionText } from "./abstention-text.ts";
 import { type Barrier, type Configured, createBarrier, isComplete } from "./configured.ts";
 import {
   createHeldWrites,
@@ -98,6 +99,8 @@ export type State = {
   isReceiverGathering: boolean;
   /** Those from which the last `partsRules` mail was made. */
   reportedGreetings: Core["greetings"] | undefined;
+  /** The term in which the node has warned that it abstains, until it votes again. */
+  abstainedTerm: Term | undefined;
 };
 
 export function start(config: Config, io: Io): State {
@@ -113,6 +116,7 @@ export function start(config: Config, io: Io): State {
     reported: noLeader,
     isReceiverGathering: false,
     reportedGreetings: undefined,
+    abstainedTerm: undefined,
   };
 }
 
@@ -155,6 +159,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   // A leader's receiver begins to gather by itself when it passes commands on.
   if (mail.kind === "commands" && state.core.role.kind === "leader") state.isReceiverGathering = true;
   for (const effect of step(state.core, mail)) carryOut(state, effect, posts);
+  logAbstention(state);
   posts.push(...reportParts(state), ...reportTerm(state), ...reportGathering(state));
   if (mail.kind === "tick") posts.push(...toLog(releaseLate(state.held)));
   return posts;
@@ -174,6 +179,21 @@ function enterConfiguration(state: State): readonly Post[] {
   const text = `the configuration of entry ${origin.index} is in force: ${validators.length} validators`;
   state.io.note("info", text, { term, index: origin.index });
   return reportTerm(state);
+}
+
+function isAbstaining(core: Core): boolean {
+  return core.acknowledged === nothingMore;
+}
+
+/** Watches the state, since an abstention can also come from the store: after a snapshot, and after any restart. */
+function logAbstention(state: State): void {
+  const { core, io } = state;
+  const term = isAbstaining(core) ? core.term : undefined;
+  if (term === state.abstainedTerm) return;
+  state.abstainedTerm = term;
+  const facts = { term: core.term, index: commitIndexOf(core) };
+  if (term === undefined) io.note("info", "this node votes again", facts);
+  else io.note("warn", `this node ${abstentionText(term)}`, facts);
 }
 
 function reportTerm(state: State): readonly Post[] {
@@ -289,7 +309,7 @@ export function describe(state: State): object {
     logHash: Buffer.from(core.tail.baseHash).toString("hex"),
     lock: core.lock === undefined ? null : { term: core.lock.term, index: core.lock.index },
     waiting: core.pool.waitingCount,
-    isAbstaining: core.acknowledged === nothingMore,
+    isAbstaining: isAbstaining(core),
     configurationIndex: core.configuration.index,
     readOnly: core.configuration.readOnly,
     rules: core.configuration.rules,

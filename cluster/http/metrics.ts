@@ -4,6 +4,7 @@ import { commitsThroughPeer } from "../status/attendance.ts";
 import { healthSamples } from "../status/health.ts";
 import { allParts } from "../status/node-parts.ts";
 import type { NodeStatus } from "../status/node-status.ts";
+import { canVote } from "../status/position.ts";
 import { catchUpGauges } from "./catch-up-gauges.ts";
 import { histogram, type Labels, metric, type Sample } from "./metrics-text.ts";
 import { connectedValidators, isValidator, sickHelp } from "./readiness.ts";
@@ -192,6 +193,11 @@ function quorumMetrics(status: NodeStatus): string[] {
   const hasQuorum = connected >= quorum;
   return [
     gauge("juno_is_validator", "1 unless this node is a standby or not a member.", Number(isValidator(status))),
+    gauge(
+      "juno_not_voting",
+      "1 while this validator casts no votes: it abstains until the next term, replays its log, lacks its key or is stuck.",
+      Number(isValidator(status) && !canVote(status)),
+    ),
     gauge("juno_validators_connected", "Validators connected with this node, itself included.", connected),
     gauge("juno_has_quorum", "1 while this node reaches a quorum.", Number(hasQuorum)),
     gauge(

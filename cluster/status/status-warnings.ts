@@ -1,5 +1,6 @@
 /** The notes and warnings below the table of a cluster's nodes. */
 
+import { abstentionText } from "../../actors/abstention-text.ts";
 import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
 import { juno } from "../../config/juno-command.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
@@ -178,10 +179,7 @@ function certificates(rows: readonly StatusRow[]): string[] {
 function abstentions(rows: readonly StatusRow[]): string[] {
   return statusesIn(rows)
     .filter(({ isAbstaining }) => isAbstaining === true)
-    .map(
-      ({ name, term }) =>
-        `WARNING: ${printable(name)} does not vote in term ${term}, since it installed a snapshot over entries that it had acknowledged; restart the leader to begin the next term`,
-    );
+    .map(({ name, term }) => `WARNING: ${printable(name)} ${abstentionText(term)}`);
 }
 
 function clocks(rows: readonly StatusRow[]): string[] {

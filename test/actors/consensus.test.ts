@@ -2,8 +2,9 @@ import test from "ava";
 import { type Io, type Mail, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Post } from "../../actors/mailbox.ts";
 import { createRequestWindow, mark } from "../../consensus/request-window.ts";
+import { nothingMore } from "../../consensus/state.ts";
 import { lastHash } from "../../consensus/tail.ts";
-import type { ClientId, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import type { ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
 import { append, certificate, commands, config, none, proof } from "../consensus/bench.ts";
 
 const io: Io = {
@@ -129,4 +130,16 @@ test("a repeated command from before the checkpoint at the start does not count 
   t.true(old?.includes("repeat to applier"));
   t.false(next?.includes("repeat to applier"));
   t.is(state.core.pool.waitingCount, 1);
+});
+
+test("a node that starts in an abstention warns once, and says when it votes again", (t) => {
+  const lines: string[] = [];
+  const note: Io["note"] = (level, text) => void (/vote/.test(text) && lines.push(`${level}: ${text}`));
+  const term = 1 as Term;
+  const durable = { ...none, term, acknowledged: { term, index: nothingMore } };
+  const state = start({ core: config, durable }, { ...io, note });
+  for (const mail of [tick, tick]) receive(state, mail);
+  t.regex(lines.splice(0).join("\n"), /^warn: this node does not vote in term 1, .*restart the leader.*$/);
+  for (const mail of [append(state.core, 2, 2, [], { proof: proof(2, 2) }), tick]) receive(state, mail);
+  t.deepEqual(lines, ["info: this node votes again"]);
 });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import test from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
 import { healthOf } from "../../cluster/status/health.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { commandLine, commandOf, juno, shellWord, windowsWord } from "../../config/juno-command.ts";
 import { expandHome } from "../../config/settings/home-path.ts";
 import { healthGauges } from "../../gateway/health.ts";
@@ -90,3 +91,16 @@ for (const name of ["grafana.json", "alerts.yml"]) {
     );
   });
 }
+
+test("a gauge shows a validator that casts no votes, whatever the reason", (t) => {
+  const gaugeWith = (changes: Partial<NodeStatus>) =>
+    /^juno_not_voting (\d)$/m.exec(metricsText(sampleStatus(changes), facts))?.[1];
+  const starting = { applied: 1, total: 2 };
+  t.is(gaugeWith({ isAbstaining: true }), "1");
+  t.is(gaugeWith({ starting }), "1");
+  t.is(gaugeWith({ health: [healthOf("key", "is missing", "degraded")] }), "1");
+  t.is(gaugeWith({ stuck: ["log"] }), "1");
+  t.is(gaugeWith({}), "0");
+  t.is(gaugeWith({ stuck: ["applier"] }), "0");
+  t.is(gaugeWith({ starting, membership: "standby" }), "0");
+});

@@ -27,12 +27,14 @@ const minutes = 12;
 /** `dead` nodes do not answer, and `changes` apply to node 0. */
 type Situation = {
   readonly firing: readonly string[];
+  /** Four by default. */
+  readonly validators?: number;
   readonly commitsPerScrape?: number;
   readonly dead?: readonly number[];
   /** The only round in which no node and no gateway answers. */
   readonly missedRound?: number;
   readonly broken?: readonly Pair[];
-  /** The nodes that Prometheus scrapes; all by default. */
+  /** The nodes that Prometheus scrapes; the first four by default. */
   readonly scraped?: readonly number[];
   readonly ofAll?: (round: number) => Partial<NodeStatus>;
   readonly changes?: (round: number, seconds: number) => Partial<NodeStatus>;
@@ -50,6 +52,8 @@ const stopped = ["JunoClusterStopped", "JunoNoLeader", "JunoNodeDown", "JunoPeer
 const stalledGateway = { gauges: { juno_gateway_stalled_seconds: 45 } };
 const waiting = { mailboxes: { "consensus waiting room": { depth: 40, max: 99 } } };
 const cutOffGateway = { part: "validators", state: "waiting" } as const;
+const abstaining = () => ({ isAbstaining: true });
+const notVoting = ["JunoNotVoting", "JunoNoMoreFaults"];
 const situations: readonly Situation[] = [
   { firing: [], commitsPerScrape: 60_000, ofAll: () => waiting },
   { firing: [], missedRound: 5 },
@@ -77,7 +81,7 @@ const situations: readonly Situation[] = [
   { firing: [] },
   { firing: ["JunoNodeDown", "JunoNoMoreFaults", "JunoPeerUnreachable"], dead: [3] },
   { firing: stopped, dead: [2, 3] },
-  { firing: [...stopped, "JunoLeft"], dead: [2, 3], changes: () => ({ left, peers: [] }) },
+  { firing: [...stopped, "JunoLeft"], dead: [2, 3], changes: () => ({ left, membership: "left", peers: [] }) },
   { firing: ["JunoClusterStopped", "JunoNodeDown"], dead: [0, 1, 2, 3] },
   { firing: ["JunoStalled"], changes: () => ({ mailboxes: { "consensus waiting room": { depth: 1, max: 9 } } }) },
   {
@@ -89,7 +93,20 @@ const situations: readonly Situation[] = [
   },
   { firing: [], changes: (round) => ({ term: round, counters: { endedTerms: { planned: round } } }) },
   { firing: ["JunoSlowDisk"], changes: (round) => ({ durations: { log_sync_duration: took(2, round) } }) },
-  { firing: ["JunoSick"], changes: () => ({ stuck: ["log"] }) },
+  { firing: ["JunoSick"], changes: () => ({ stuck: ["applier"] }) },
+  { firing: ["JunoSick", ...notVoting], changes: () => ({ stuck: ["log"] }) },
+  { firing: notVoting, changes: abstaining },
+  { firing: notVoting, changes: abstaining, scraped: [0] },
+  { firing: ["JunoNotVoting"], changes: abstaining, validators: 7 },
+  { firing: [...notVoting, "JunoNodeDown", "JunoPeerUnreachable"], changes: abstaining, validators: 7, dead: [3] },
+  // A validator that has no links and casts no votes is missing only once.
+  {
+    firing: ["JunoPeerUnreachable"],
+    changes: () => ({ starting: { applied: 1, total: 1200 } }),
+    validators: 7,
+    broken: [1, 2, 3, 4, 5, 6].map((peer) => [0, peer]),
+  },
+  { firing: [], changes: (round) => ({ isAbstaining: round === 5 }) },
   { firing: ["JunoNoCheckpoints"], changes: (round) => ({ checkpointIndex: 100_000 + round }) },
   { firing: ["JunoNodeDegraded"], changes: () => ({ health: [healthOf("archives", "fails", "degraded")] }) },
   { firing: [], changes: () => ({ health: [healthOf("layout", "advice", "ok")] }) },
@@ -116,7 +133,7 @@ function scrapeNode(situation: Situation, id: number, round: number, seconds: nu
   const { dead = [], broken = [], missedRound, ofAll, changes, commitsPerScrape = 0 } = situation;
   if (dead.includes(id) || round === missedRound) return "up 0";
   const commitIndex = 1200 + commitsPerScrape * (round + id / 4);
-  const status = statusesWith(4, [...broken, ...dead.map((peer): Pair => [id, peer])], {
+  const status = statusesWith(situation.validators ?? 4, [...broken, ...dead.map((peer): Pair => [id, peer])], {
     commitIndex,
     lastIndex: commitIndex,
     mailboxes: { "consensus waiting room": { depth: 0, max: 99 } },
@@ -206,10 +223,11 @@ test("each alert has a situation", (t) => {
   t.deepEqual(alerts?.toSorted(), [...new Set(situations.flatMap(({ firing }) => firing))].sort());
 });
 
+const { panels }: { panels: { title: string; targets?: { expr: string; legendFormat: string }[] }[] } = JSON.parse(
+  readFileSync(join(ops, "grafana.json"), "utf8"),
+);
+
 withPromtool(`each panel has data, with the names of the nodes that its legend shows${skipped}`, (t) => {
-  const { panels }: { panels: { targets?: { expr: string; legendFormat: string }[] }[] } = JSON.parse(
-    readFileSync(join(ops, "grafana.json"), "utf8"),
-  );
   const expectations = panels
     .flatMap(({ targets = [] }) => targets)
     .map(({ expr, legendFormat }) => {
@@ -217,4 +235,12 @@ withPromtool(`each panel has data, with the names of the nodes that its legend s
       return expectLabels(`(${expr.replaceAll("$cluster", facts.cluster)}) >= 0`, "node", names);
     });
   check(t, [caseOf({ firing: [] }, expectations)]);
+});
+
+withPromtool(`the dashboard does not count a validator that abstains as one that may fail${skipped}`, (t) => {
+  const expr = panels.find(({ title }) => title === "Nodes that may still fail")?.targets?.[0]?.expr ?? "";
+  const spare = (count: number) => [
+    expectLabels(`(${expr.replaceAll("$cluster", facts.cluster)}) == ${count}`, "node", [""]),
+  ];
+  check(t, [caseOf({ firing: [] }, spare(1)), caseOf({ firing: notVoting, changes: abstaining }, spare(0))]);
 });

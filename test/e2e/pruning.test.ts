@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import type { JunoClient } from "../../client/client.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
@@ -12,7 +13,10 @@ import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../eventually.ts";
 import { localSettings } from "../gateway/local-settings.ts";
-import { clusterOf, makeCluster, mostlyIdle } from "./cluster-processes.ts";
+import { expectAlerts, lasting } from "../monitoring/alerts.ts";
+import { settled, untilPages, watchedCluster } from "../monitoring/watched-cluster.ts";
+import { untilLogged } from "./application-cluster.ts";
+import { clusterOf, makeCluster, mostlyIdle, type TestCluster } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 import { moveArchives } from "./move-archives.ts";
 import "../gateway/as-own-user.ts";
@@ -158,17 +162,10 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   return undefined;
 });
 
-test("a follower that returns by a snapshot votes again in the same term", async (t) => {
-  const cluster = await makeCluster(4);
-  t.teardown(cluster.dispose);
-  const settings = { ...keeping(50), JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
-  for (const node of [0, 1, 2, 3]) cluster.start(node, settings);
-  await using client = await cluster.client();
-  await client.send("CreateAccount a");
-  const leader = await cluster.leader();
-  const [away, other] = [0, 1, 2, 3].filter((node) => node !== leader);
-  const { term } = await cluster.agreement();
-  await cluster.end(away, "SIGTERM");
+const pruningSoon = { ...keeping(50), JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
+
+/** Starts a stopped follower once the others have pruned the entries that it lacks. */
+async function returnBySnapshot(cluster: TestCluster, client: JunoClient, away: number): Promise<void> {
   await eventually("the others to prune", async () => {
     await Promise.all(client.sendBatch(Array(100).fill("AdjustAccount a 1%1")));
     const statuses = await Promise.all(
@@ -176,10 +173,61 @@ test("a follower that returns by a snapshot votes again in the same term", async
     );
     return statuses.every((status) => status?.logFrom > 100) || undefined;
   });
-  cluster.start(away, settings);
+  cluster.start(away, pruningSoon);
   await cluster.agreement();
+}
+
+test("a follower that returns by a snapshot votes again in the same term", async (t) => {
+  const cluster = await makeCluster(4);
+  t.teardown(cluster.dispose);
+  for (const node of [0, 1, 2, 3]) cluster.start(node, pruningSoon);
+  await using client = await cluster.client();
+  await client.send("CreateAccount a");
+  const leader = await cluster.leader();
+  const [away, other] = [0, 1, 2, 3].filter((node) => node !== leader);
+  const { term } = await cluster.agreement();
+  await cluster.end(away, "SIGTERM");
+  await returnBySnapshot(cluster, client, away);
   t.true((await cluster.status(away)).logFrom > 100, "it has installed a snapshot");
   await cluster.end(other, "SIGTERM");
   await client.send("ObserveAccount a");
   t.like(await cluster.status(away), { term, leader, isAbstaining: undefined });
+});
+
+test("a follower that abstains after a snapshot stays ready, and shows in its log, the metrics and the alerts", async (t) => {
+  const cluster = await watchedCluster(t, 4);
+  for (const node of [0, 1, 2, 3]) cluster.start(node, pruningSoon);
+  await using client = await cluster.client();
+  await client.send("CreateAccount a");
+  await settled(cluster);
+  const leader = await cluster.leader();
+  const [away, ...others] = [0, 1, 2, 3].filter((node) => node !== leader);
+  // Without a quorum, the follower stops with an entry that it has acknowledged, and that is not committed.
+  for (const node of others) cluster.processes[node]?.child.kill("SIGSTOP");
+  const { lastIndex } = await cluster.status(away);
+  const answer = client.send("ObserveAccount a");
+  await eventually("an uncommitted entry", async () => (await cluster.status(away)).lastIndex > lastIndex);
+  await cluster.end(away, "SIGTERM");
+  for (const node of others) cluster.processes[node]?.child.kill("SIGCONT");
+  await answer;
+  // Their queues still have the votes with which it would commit that entry on its return.
+  for (const node of others) {
+    await cluster.end(node, "SIGKILL");
+    cluster.start(node, pruningSoon);
+  }
+  await returnBySnapshot(cluster, client, away);
+  const warning = /"level":40.*this node does not vote in term \d+.*restart the leader/;
+  await untilLogged(cluster, away, warning);
+
+  await cluster.end(away, "SIGKILL");
+  cluster.start(away, pruningSoon);
+  await untilLogged(cluster, away, warning);
+  await expectAlerts(t, lasting(await settled(cluster)), ["JunoNotVoting", "JunoNoMoreFaults"]);
+  t.is((await fetch(`${cluster.urls[away]}/readyz`)).status, 200);
+  await untilPages([cluster.urls[away]], "/metrics", /^juno_not_voting 1$/m);
+
+  await cluster.end(leader, "SIGTERM");
+  cluster.start(leader, pruningSoon);
+  await untilLogged(cluster, away, /this node votes again/);
+  await expectAlerts(t, lasting(await settled(cluster)), []);
 });

@@ -62,17 +62,25 @@ groups:
         for: 75s
         annotations:
           summary: "no monitored node knows a leader: see juno status"
+      # A replay of the log ends by itself.
+      - alert: JunoNotVoting
+        expr: juno_not_voting == 1 and juno_ready == 1
+        for: 75s
+        annotations:
+          summary: "{{ $labels.instance }} runs, but casts no votes: juno status says why, and what ends it"
       # Fires if there is a peer without which no validator would have links to a quorum. Those that lack a quorum now count only if
       # most validators are monitored. A cluster of one or two validators never has one to spare.
+      # A validator that casts no votes is subtracted if it has a quorum; otherwise the others' links mostly leave it out already.
       - alert: JunoNoMoreFaults
         expr: >-
           min(max by (peer) ((juno_validators_connected - juno_quorum and juno_is_validator == 1 and juno_validators > juno_quorum
           and (juno_has_quorum == 1 or juno_quorum <= scalar(count(juno_is_validator == 1))))
-          - ignoring (peer) group_right juno_peer_connected)) < 0
+          - ignoring (peer) group_right juno_peer_connected))
+          < scalar(sum(juno_not_voting * juno_has_quorum) or vector(0))
           and max(juno_has_leader and juno_is_validator == 1) == 1
         for: 5m
         annotations:
-          summary: "the next node that fails can stop the cluster: start the validators and repair the links that juno status names"
+          summary: "the next node that fails can stop the cluster: juno status names the validators that are down or do not vote, and the broken links"
       # While others have a leader, commands at a node without one say nothing about the cluster.
       - alert: JunoStalled
         expr: >-
