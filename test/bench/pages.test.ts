@@ -85,6 +85,15 @@ test("a block names machine and commit only if they differ from those at the top
   t.regex(remarksOf({ dirty: !run.setup.dirty }), /^Measured /);
 });
 
+test("pages name TCP's congestion control only if the run has recorded it", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  writeRunFile(folder, sampleRun("hosts", { settings: { tcp: "reno" } }));
+  t.regex(writeBlock("hosts", "conditions", folder), /congestion control was `reno`/);
+  writeRunFile(folder, sampleRun("hosts"));
+  t.notRegex(writeBlock("hosts", "conditions", folder), /congestion/);
+});
+
 test("pages show no table of zeros, and leave out what an interrupted run lacks", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));

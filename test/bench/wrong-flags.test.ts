@@ -44,6 +44,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "flood --quik": /did you mean --quick/,
   "throughput --threads 2 --set verifier.threads=3": /leave out verifier\.threads=3/,
   "hosts --down 2": /use --nodes 7/,
+  "hosts --tcp cubic,bbr": /must be the name of one algorithm/,
   "recovery --nodes 3": /use --nodes 4 or more/,
   "recovery --set consensus.batchCommandsMax=1,2": /give one value/,
   "first --nodes 65": /nodes: must be a whole number from 1 to 64/,
