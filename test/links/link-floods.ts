@@ -28,7 +28,12 @@ type Flood = {
   readonly checkout?: string;
 };
 
-export type SlowUplink = Flood & { readonly upMbit: number; readonly megabytes: number };
+export type SlowUplink = Flood & {
+  readonly upMbit: number;
+  /** Of the slow node; `mbit` unless given. */
+  readonly downMbit: number | undefined;
+  readonly megabytes: number;
+};
 export type ManyClients = Flood & { readonly seconds: number };
 
 const usual = { nodes: 4, tcp: usualTcp, set: [] };
@@ -40,6 +45,7 @@ export const usualSlowUplink: SlowUplink = {
   open: 50,
   commandBytes: 16_000,
   upMbit: 1,
+  downMbit: undefined,
   megabytes: 20,
 };
 export const usualManyClients: ManyClients = {
@@ -55,6 +61,7 @@ export const usualManyClients: ManyClients = {
 /** One node's counts during the flood, and the bytes that wait for its peers at the end. */
 export type NodeFigures = {
   readonly role: NodeStatus["role"];
+  readonly commitIndex: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
   readonly queuedBytes: number;
@@ -136,7 +143,7 @@ async function killAfterFlood(
   const { cluster, clients } = scene;
   // This follower is the last one in line to lead.
   const slowNode = ((await cluster.leader()) + flood.nodes - 1) % flood.nodes;
-  limitLink(at(hosts, slowNode), { upMbit: flood.upMbit, downMbit: flood.mbit });
+  limitLink(at(hosts, slowNode), { upMbit: flood.upMbit, downMbit: flood.downMbit ?? flood.mbit });
   const figures = await floodUntil(scene, flood, (sendAll) => sendAll((flood.megabytes * 1e6) / flood.commandBytes));
   const leader = await cluster.leader();
   if (leader === slowNode) throw new Error("the slow node has become the leader during the flood");
@@ -189,6 +196,7 @@ function figuresBetween(before: Reading, after: Reading): NodeFigures {
   const growth = (read: (node: Reading) => number | undefined): number => (read(after) ?? 0) - (read(before) ?? 0);
   return {
     role: after.role,
+    commitIndex: after.commitIndex,
     receivedBytes: growth((node) => node.receivedBytes),
     sentBytes: growth((node) => node.sentBytes),
     queuedBytes: after.peers.reduce((sum, peer) => sum + peer.queuedBytes, 0),

@@ -1,7 +1,7 @@
 /**
  * Measures real nodes on narrow links, and prints the figures. Needs Linux, root and iproute2.
  *
- *     node test/links/measure-links.ts slow-uplink [--up-mbit 1] [--megabytes 20]
+ *     node test/links/measure-links.ts slow-uplink [--up-mbit 1] [--down-mbit 40] [--megabytes 20]
  *     node test/links/measure-links.ts many-clients [--seconds 30]
  *
  * Both take --tcp, --nodes, --mbit (0 is unlimited), --scale, --clients, --open, --bytes, --set KEY=VALUE, and --checkout for the nodes
@@ -28,6 +28,7 @@ const numberFlags = {
   open: "open",
   bytes: "commandBytes",
   "up-mbit": "upMbit",
+  "down-mbit": "downMbit",
   megabytes: "megabytes",
   seconds: "seconds",
 };

@@ -116,6 +116,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "e2e/*",
       "fuzz/listeners",
       "ledger/faults/{disk-faults,power-cuts}",
+      "links/link-floods",
       "pools/{simd,verifier,wasm-build}",
       "processes/{neighbours,second-start}",
       "transport/{nngcat,tls}",
