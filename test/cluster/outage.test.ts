@@ -35,7 +35,9 @@ else {
     await cluster.answered(3);
     const nodes = machines.slice(0, 2);
     const before = nodes.flatMap(connectionsFrom);
-    t.is(before.length, 2);
+    // A node that has relayed a command has a second connection to its peer, for bulk.
+    const areLinked = () => nodes.every((node) => connectionsFrom(node).length > 0);
+    t.true(areLinked());
     turn("off");
     for (const node of nodes.keys()) {
       await eventually(`node ${node} to miss its peer`, async () => {
@@ -47,7 +49,7 @@ else {
     t.log(`the first answer came after ${Math.round(await cluster.answered(1))} ms`);
     await eventually("new connections in the place of the old ones", async () => {
       const now = nodes.flatMap(connectionsFrom);
-      return (now.length === 2 && now.every((one) => !before.includes(one))) || undefined;
+      return (areLinked() && now.every((one) => !before.includes(one))) || undefined;
     });
     t.pass();
   });
