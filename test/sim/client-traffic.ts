@@ -1,4 +1,5 @@
 /** All clients of a run: their connections and the schedule of their commands. */
+import { scaledLimits } from "../../client/client.ts";
 import type { Agreement } from "../../client/core/matching.ts";
 import type { Limits } from "../../client/core/state.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
@@ -9,7 +10,7 @@ import { clientName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
 import type { NodeLinks } from "./node-links.ts";
-import type { Options } from "./options.ts";
+import { isFlood, type Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import { inOrder, type Pace, type Schedule } from "./schedule.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -72,6 +73,8 @@ const limits: Limits = {
   ...{ requestsMax: 8192, bytesMax: 2 ** 23, chunkRequestsMax: 1000, chunkBytesMax: 2 ** 20 },
   ...{ minMs: 700, maxMs: 700, lateMs: 250 },
 };
+/** By then all nodes have started, and have a leader. */
+const floodFromMs = 700;
 /** A closed connection is reopened after this time. */
 const reconnectMs = 50;
 /** The first process of a client has the client's number for its connections; each further one this much more. */
@@ -136,7 +139,8 @@ export function createClients(around: Around): ClientTraffic {
 function addClient(traffic: State, id: ClientId, connection: number): void {
   const { crypto, membership, nodes, schedule, options, choose, tally } = traffic;
   const client = createClient({
-    ...{ id, crypto, schedule, limits },
+    ...{ id, crypto, schedule },
+    limits: isFlood(options) ? scaledLimits() : limits,
     members: membership.newest(),
     nodes: [...new Set(nodes.map((node) => node.id))],
     readsPaths: id % 3 !== 2,
@@ -185,6 +189,19 @@ function plan(traffic: State): void {
     for (const part of [0.94, 0.97, 1]) schedule.after(part * ms, () => sendJob(traffic, client, choose.between(2, 6)));
   }
   if (options.clientRestartEveryMs > 0) planRestart(traffic);
+  for (const client of clients)
+    for (let i = 0; i < options.floodOpen; i++) schedule.after(floodFromMs, () => flood(traffic, client));
+}
+
+/** Sends one command after the other until the faults end. */
+function flood(traffic: State, client: Client): void {
+  if (traffic.healed()) return;
+  const wish = nextWish(traffic, client);
+  const onEnd = (agreement: Agreement): void => {
+    wish.onEnd(agreement);
+    traffic.schedule.after(0, () => flood(traffic, client));
+  };
+  sendWishes(client, [{ ...wish, onEnd }], false);
 }
 
 function planRestart(traffic: State): void {
@@ -217,7 +234,7 @@ function sendJob(traffic: State, client: Client, count: number): void {
 
 function nextWish(traffic: State, client: Client): Wish {
   const { tally } = traffic;
-  const payload = traffic.nextText();
+  const payload = traffic.nextText().padEnd(traffic.options.commandBytes);
   traffic.signedPayloads.add(payload);
   const operation: Operation = { client: client.id, payload, sentAt: traffic.event(), ...unanswered };
   traffic.operations.push(operation);

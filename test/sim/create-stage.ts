@@ -1,5 +1,6 @@
 /** Sets up a run: draws its cluster, and connects nodes, clients, network, faults and liars. */
 
+import { wireBounds } from "../../consensus/bounds.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { Body, NodeId } from "../../wire/types.ts";
 import { nobody } from "./adversary.ts";
@@ -9,11 +10,12 @@ import { simMembers } from "./cluster.ts";
 import { idealCrypto } from "./crypto.ts";
 import { planCuts } from "./cuts.ts";
 import { frameDescriber } from "./describe-frame.ts";
-import { createDisk } from "./disk.ts";
+import { createDisk, simBounds } from "./disk.ts";
 import { createEnding, healMsMax } from "./ending.ts";
 import { createHosts } from "./hosts.ts";
 import { planIntervals } from "./intervals.ts";
 import { allInvariants } from "./invariants/all.ts";
+import { floodInvariants } from "./invariants/floods.ts";
 import { createLair } from "./lair.ts";
 import { createMarkers } from "./markers.ts";
 import { createMembership } from "./membership.ts";
@@ -21,7 +23,7 @@ import { createNetwork } from "./network.ts";
 import { planNodeFaults } from "./node-faults.ts";
 import { createNodeLinks } from "./node-links.ts";
 import { planChanges } from "./operator.ts";
-import { type Options, swarm } from "./options.ts";
+import { drawOptions, isFlood, type Options } from "./options.ts";
 import { createSchedule } from "./schedule.ts";
 import { crash, createNode, type SimNode } from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
@@ -31,6 +33,7 @@ import {
   type Ground,
   hear,
   hearEnd,
+  noteCarried,
   put,
   putAside,
   type Stage,
@@ -78,6 +81,7 @@ export function createStage(run: Run): Stage {
   const network = createNetwork({
     ...{ slots, options, schedule, links },
     choose: tape.stream("network"),
+    onCarried: (from, to, frame, sentMs) => noteCarried(stage, from, to, frame, sentMs),
     arrive: (from, to, frame) => {
       const node = nodes[to];
       if (node !== undefined) atNode(stage, node, () => arrive(stage, from, node, frame));
@@ -124,16 +128,24 @@ export function createStage(run: Run): Stage {
     clients,
     schedule,
     network,
+    links,
     choose,
     start: startNode,
     liars,
     tell: operator.tell,
     onlyRemovedKnow: () => marks.count("only removed nodes have the newest change when faults end"),
   });
-  const invariants: readonly Invariant[] = [...allInvariants(), marks.watch, ending.watch, ...(run.watch ?? [])];
+  const ofFloods = isFlood(options) ? floodInvariants(links) : [];
+  const invariants: readonly Invariant[] = [
+    ...allInvariants(),
+    ...ofFloods,
+    marks.watch,
+    ending.watch,
+    ...(run.watch ?? []),
+  ];
   const stage: Stage = {
     ...ground,
-    ...{ trace, clients, world, invariants, network, cuts, faults, tricks, ending },
+    ...{ trace, clients, world, invariants, network, links, cuts, faults, tricks, ending },
     hosts: needsLearners(options)
       ? createHosts({
           ...operator,
@@ -174,7 +186,7 @@ function drawGround(run: Run): Ground {
           steadyEveryMs: 0,
           batches: 0,
         };
-  const options = swarm(tape.stream("options"), { ...fixed, ...run.options });
+  const options = drawOptions(tape.stream("options"), { ...fixed, ...run.options });
   const changes = options.changeEveryMs > 0;
   const members = simMembers(crypto, options.nodes, options.clients, changes);
   const ids = Array.from({ length: options.nodes + (changes ? sparesMax : 0) }, (_, id) => id as NodeId);
@@ -185,9 +197,10 @@ function drawGround(run: Run): Ground {
   for (const twin of cast.twins ?? []) nodes.push(createNode(twin, members, nodes.length, 1));
   const copies = ids.map((id) => nodes.filter((node) => node.id === id));
   const liars = new Set(cast.liars);
+  const bounds = isFlood(options) ? wireBounds : simBounds;
   const honest = nodes
     .filter(({ id }) => !liars.has(id))
-    .map((node) => Object.assign(node, { disk: createDisk(members, run.atomicity) }));
+    .map((node) => Object.assign(node, { disk: createDisk(members, run.atomicity, bounds) }));
   const isHonest = nodes.map(({ id }) => !liars.has(id));
   const rates = nodes.map(() => {
     const ratio = 1 + options.drift * clocks.next();
@@ -211,6 +224,7 @@ function watchersOf(invariants: readonly Invariant[]): Watchers {
     applied: invariants.flatMap(({ onApplied }) => onApplied ?? []),
     report: invariants.flatMap(({ onReport }) => onReport ?? []),
     boot: invariants.flatMap(({ onBoot }) => onBoot ?? []),
+    carried: invariants.flatMap(({ onCarried }) => onCarried ?? []),
     survey: invariants.flatMap(({ onSurvey }) => onSurvey ?? []),
   };
 }

@@ -14,7 +14,7 @@ export function openAny(frame: Uint8Array, cluster: Digest): ReturnType<typeof o
 /** Returns a function that describes a message as scenarios do, or why it cannot be decoded. */
 export function frameDescriber(cluster: Digest): (frame: Uint8Array) => string {
   const words = createWords(cluster);
-  return (frame) => {
+  const describe = (frame: Uint8Array): string => {
     const opened = openAny(frame, cluster);
     if (!opened.ok) return `${frame.length} bytes: ${opened.reason}`;
     const { body } = opened.value;
@@ -31,4 +31,6 @@ export function frameDescriber(cluster: Digest): (frame: Uint8Array) => string {
         return shortNames[body.$case] === undefined ? body.$case : words.body(body);
     }
   };
+  // Spaces fill the commands of a flood.
+  return (frame) => describe(frame).replaceAll(/ {100,}/g, "");
 }

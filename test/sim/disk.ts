@@ -4,8 +4,9 @@
  */
 
 import type { Store } from "../../actors/log.ts";
-import type { Bounds } from "../../consensus/bounds.ts";
+import { answerOf, type Bounds, firstWithin } from "../../consensus/bounds.ts";
 import { afterCommitted } from "../../consensus/committed-change.ts";
+import { bytesOf } from "../../consensus/tail.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { ChainPoint, Durable, Evidence, Write } from "../../wire/durable.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
@@ -68,6 +69,8 @@ type State = {
   kept: Omit<Durable, "tail" | "displaced">;
   displaced: readonly Segment[];
   certificates: Certificate[];
+  /** The bytes of commands between the last two certificates. */
+  gapBytes: number;
   /** All configurations after the first. */
   readonly changes: InForce[];
   readonly proofs: ConfigurationProof[];
@@ -87,6 +90,7 @@ export function createDisk(
     kept: { configuration, origin, ...noVotes, term: 0 as Term, commit: undefined },
     displaced: [],
     certificates: [],
+    gapBytes: 0,
     changes: [],
     proofs: [],
     base: undefined,
@@ -128,13 +132,13 @@ function committedChunk(disk: State, from: LogIndex, commandsMax: number): Retur
     from + entriesMax - 1,
     disk.changes.find(({ origin }) => origin.index >= from)?.origin.index ?? Number.POSITIVE_INFINITY,
   );
-  const within = disk.certificates.filter((one) => one.index >= from && one.index <= end);
+  const fitting = firstWithin(slice(disk, from, end), { entries: entriesMax, bytes: bounds.part.bytes }).at(-1);
+  const within = disk.certificates.filter(({ index }) => index >= from && fitting && index <= lastOf(fitting));
   const commit = within.at(-1) ?? disk.certificates.find((one) => one.index >= from);
   const prevHash = hashAt(disk, (from - 1) as LogIndex);
   if (commit === undefined || prevHash === undefined) return undefined;
   // A certificate that covers more than a message has room for goes with each part of it.
-  const isWhole = commit.index - from < bounds.message.entries;
-  return { prevHash, segments: slice(disk, from, isWhole ? commit.index : from + bounds.part.entries - 1), commit };
+  return { prevHash, segments: answerOf(slice(disk, from, commit.index), bounds), commit };
 }
 
 function proofAt(disk: State, index: LogIndex): ConfigurationProof {
@@ -146,10 +150,16 @@ function proofAt(disk: State, index: LogIndex): ConfigurationProof {
 }
 
 /** Like the real store (ledger/store/kept-certificates.ts): those of changes stay, and others only where the gap would be too wide. */
-function keepCertificate({ certificates, changes, bounds }: State, commit: Certificate): void {
+function keepCertificate(disk: State, commit: Certificate): void {
+  const { certificates, changes, bounds } = disk;
   const [before, previous] = [certificates.at(-2), certificates.at(-1)];
   const isFree = previous !== undefined && previous.index !== changes.at(-1)?.origin.index;
-  if (isFree && commit.index - (before?.index ?? 0) <= bounds.message.entries) certificates.pop();
+  const newBytes = bytesOf(slice(disk, (previous?.index ?? 0) + 1, commit.index));
+  const isNear =
+    commit.index - (before?.index ?? 0) <= bounds.message.entries && disk.gapBytes + newBytes <= bounds.part.bytes / 2;
+  if (isFree && isNear) certificates.pop();
+  else disk.gapBytes = 0;
+  disk.gapBytes += newBytes;
   certificates.push(commit);
 }
 

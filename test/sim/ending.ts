@@ -2,7 +2,8 @@
  * How a run ends: faults heal, up to f nodes may stay away for good, and the others have to answer every command and agree (L2,
  * L3, L7, L9), keep their leader while nothing is wrong (L4, L5), commit a new command soon (L1, L2), and come back from a stop
  * of all of them at once with everything they answered (L8). Last, they have to agree on a new checkpoint. In some runs, links stay
- * broken at first, and the cluster has to answer in spite of them, also after a shutdown of all nodes.
+ * broken at first, and the cluster has to answer in spite of them, also after a shutdown of all nodes. A flood first ends with
+ * the death of f nodes, while the links keep their rates.
  */
 import { standingOf } from "../../consensus/request-window.ts";
 import type { State as Core } from "../../consensus/state.ts";
@@ -11,11 +12,13 @@ import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import { drawExiles } from "./exiles.ts";
+import { killNodes, recoveryMsMax } from "./flood-end.ts";
 import type { Intervals } from "./intervals.ts";
 import { describeLinks, drawLinkSet, hubsOf, idsOf, type LinkSet, reachedFrom } from "./link-sets.ts";
 import type { Membership } from "./membership.ts";
 import type { Network } from "./network.ts";
-import type { Options } from "./options.ts";
+import type { NodeLinks } from "./node-links.ts";
+import { isFlood, type Options } from "./options.ts";
 import { shutDown, stopMs } from "./process-ends.ts";
 import { type Random, shuffled } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
@@ -33,6 +36,7 @@ type Around = {
   readonly clients: ClientTraffic;
   readonly schedule: Schedule;
   readonly network: Network;
+  readonly links: NodeLinks;
   readonly choose: Random;
   readonly start: (node: SimNode) => void;
   readonly onlyRemovedKnow: () => void;
@@ -91,7 +95,18 @@ export function createEnding(around: Around): Ending {
       if (($case === "ping" || $case === "timeout") && present(run).includes(node)) run.soughtMs = run.schedule.now();
     },
   };
-  return { heal: () => heal(run), isReached: () => run.reached, mayPrune: () => run.mayPrune, watch };
+  const endFaults = (): void => (isFlood(run.options) ? answerAfterDeaths(run, () => heal(run)) : heal(run));
+  return { heal: endFaults, isReached: () => run.reached, mayPrune: () => run.mayPrune, watch };
+}
+
+/** Answers that were on their way do not count: the survivors have to commit an entry that none of them had. */
+function answerAfterDeaths(run: State, then: () => void): void {
+  const survivors = killNodes(run);
+  const logsEnd = Math.max(...survivors.map(({ disk }) => disk.lastIndex()));
+  const last = run.clients.sendOne();
+  const isAnswered = (): boolean =>
+    last.answeredAt !== undefined || run.clients.operations.some(({ index = 0 }) => index > logsEnd);
+  waitFor(run, isAnswered, recoveryMsMax(run, survivors), "answer after the deaths that end a flood", then);
 }
 
 function heal(run: State): void {

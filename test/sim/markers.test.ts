@@ -87,7 +87,7 @@ const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<O
   { name: "withoutReports", options: { checkpointEvery: 0 }, saved: [253, 682, 857], seedMax: 0 },
   { name: "changing", options: changing, saved: [3, 4, 6, 8, 12, 36, 52], seedMax: 150 },
   { name: "pruning", options: pruning, saved: [1, 5, 1143], seedMax: 50 },
-  { name: "formerOnly", options: formerOnly, saved: [18, 141], seedMax: 150, searchedFor: [onlyRemovedKnow] },
+  { name: "formerOnly", options: formerOnly, saved: [18, 95, 141], seedMax: 150, searchedFor: [onlyRemovedKnow] },
   { name: "formerLossy", options: formerLossy, saved: [], seedMax: 500, searchedFor: [onlyRemovedKnow] },
   {
     name: "manyElections",
@@ -119,6 +119,7 @@ const scenarios: readonly (Omit<Scenario, "run"> & { readonly options: Partial<O
     seedMax: 50,
     searchedFor: ["N11 a frame waits in links for an election timeout", "P06 a leader pauses"],
   },
+  { name: "flood", options: { nodes: 4, clients: 16, floodOpen: 1, slowLink: "none" }, saved: [1], seedMax: 0 },
   {
     name: "leftBehind",
     options: leftBehind,

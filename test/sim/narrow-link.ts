@@ -14,7 +14,7 @@ export type NarrowLink = (
   isWanted?: () => boolean,
 ) => void;
 
-const packetBytesMax = 1448;
+export const packetBytesMax = 1448;
 /** Ethernet, IP and TCP. */
 const headerBytes = 66;
 

@@ -59,6 +59,7 @@ type Surroundings = {
   readonly choose: Random;
   readonly schedule: Schedule;
   readonly links: NodeLinks;
+  readonly onCarried: (from: number, to: number, frame: Uint8Array, sentMs: number) => void;
   readonly arrive: (from: number, to: number, frame: Uint8Array) => void;
 };
 
@@ -161,6 +162,7 @@ function send(net: State, sent: Sent, bulk: Bulk | undefined): void {
   const sentMs = schedule.now();
   const leave = (): void => {
     if (schedule.now() - sentMs > options.electionTicksMin * options.tickMs) tally.queued++;
+    net.onCarried(sent.from, sent.to, sent.frame, sentMs);
     route(net, sent);
   };
   tally.frames++;

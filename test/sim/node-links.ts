@@ -3,7 +3,8 @@
  * no limit: a real one holds 32 MiB.
  */
 import type { Bulk } from "../../actors/sender.ts";
-import { narrowLink, packetMs } from "./narrow-link.ts";
+import { connectionsPerPeer } from "../../config/open-files.ts";
+import { narrowLink, packetBytesMax, packetMs } from "./narrow-link.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
@@ -23,7 +24,7 @@ export type NodeLinks = {
   readonly withClient: (slot: number, way: keyof Rates, connection: number, bytes: number, then: () => void) => void;
   /** The machine is gone, so its peers' TCP sends no more to it. */
   readonly unplug: (slot: number) => void;
-  /** Ends all limits. Returns when the packets that are under way will have passed. */
+  /** Ends all limits, and plugs all machines in. Returns when the packets that are under way will have passed. */
   readonly widen: () => number;
 };
 
@@ -33,6 +34,12 @@ type Around = {
   readonly schedule: Schedule;
   readonly nodes: readonly SimNode[];
 };
+
+/** How long so many bytes of one connection take on a link if all of the node's connections are busy. */
+export function sharedMs({ nodes, clients, processes }: Options, bitsPerSecond: number, bytes: number): number {
+  const connections = connectionsPerPeer * (nodes - 1) + clients * processes;
+  return Math.ceil(bytes / packetBytesMax) * connections * packetMs(bitsPerSecond);
+}
 
 export function createNodeLinks({ options, choose, schedule, nodes }: Around): NodeLinks {
   const hasSlowNode = options.linkBitsPerSecond > 0 && options.slowLink !== "none";
@@ -56,10 +63,8 @@ export function createNodeLinks({ options, choose, schedule, nodes }: Around): N
       const life = nodes[from]?.life;
       const isWanted = (): boolean => nodes[from]?.life === life && !unplugged.has(to);
       const connectionWith = (other: number): number => 2 * other + (bulk === undefined ? 0 : 1);
-      const expiresMs = schedule.now() + (bulk?.keepMs ?? Number.POSITIVE_INFINITY);
       // TCP keeps the queue for a slow downlink at the sender. So frames expire there too, and are lost with their sender.
-      const enter = (): void =>
-        links[to]?.down(connectionWith(from), bytes, then, expiresMs - schedule.now(), isWanted);
+      const enter = (): void => links[to]?.down(connectionWith(from), bytes, then, bulk?.keepMs, isWanted);
       links[from]?.up(connectionWith(to), bytes, enter, bulk?.keepMs, isWanted);
     },
     withClient: (slot, way, connection, bytes, then) => {
@@ -69,6 +74,7 @@ export function createNodeLinks({ options, choose, schedule, nodes }: Around): N
     unplug: (slot) => void unplugged.add(slot),
     widen: () => {
       isNarrow = false;
+      unplugged.clear();
       return schedule.now() + packetMs(Math.min(...rates.flatMap(({ up, down }) => [up, down])));
     },
   };

@@ -1,4 +1,5 @@
 /** Options of a run: sizes, timing, and the strength of each fault. A seed draws them, or a test sets them. */
+import { batchCommandsMax } from "../../wire/limits.ts";
 import { lies } from "./lying-sources.ts";
 import type { Random } from "./random.ts";
 
@@ -23,7 +24,7 @@ export type Options = {
   /** The nodes that vote through the leader. In a mixed cluster, each third one votes to all. */
   readonly throughLeader: "none" | "all" | "mixed";
 
-  /** Whether leaders cut even the smallest batches into parts. No batch of a run is large enough otherwise. */
+  /** Whether leaders cut even the smallest batches into parts. Otherwise only the batches of a flood are large enough. */
   readonly inParts: boolean;
 
   /** Bytes of commands that an applier may have; more wait on the disk. Default: as in real nodes, which no run reaches. */
@@ -99,6 +100,13 @@ export type Options = {
   readonly burst: number;
   /** One client sends a command this often, without waiting for answers. */
   readonly steadyEveryMs: number;
+  /**
+   * Above 0, the run is a flood: each client keeps so many commands in flight, and f nodes die at its end. Nodes and clients then have
+   * the limits of real ones. A flood has no other faults than narrow links.
+   */
+  readonly floodOpen: number;
+  /** Spaces fill each command up to this size. */
+  readonly commandBytes: number;
   /** How often a client sends several batches, one shortly after the other. */
   readonly batches: number;
   /** Whether clients' connections behave like TCP: frames keep their order, and a loss breaks the connection. */
@@ -219,6 +227,8 @@ export const calm: Options = {
   badBatch: 0,
   burst: 0,
   steadyEveryMs: 0,
+  floodOpen: 0,
+  commandBytes: 0,
   batches: 0,
   streams: false,
   expiryEntries: 0,
@@ -246,8 +256,49 @@ export const realTimers = {
   fairnessTicks: 1_500,
 } as const;
 
+export function isFlood({ floodOpen }: Options): boolean {
+  return floodOpen > 0;
+}
+
+/** Of the seeds. */
+const floodPart = 1 / 8;
+
+/** Other given options than a size of at least four nodes rule a flood out, unless they ask for one with `floodOpen`. */
+export function drawOptions(choose: Random, given: Partial<Options> = {}): Options {
+  const faults = swarm(choose, given);
+  const mayFlood = Object.keys(given).every((name) => name === "nodes") && (given.nodes ?? 4) >= 4;
+  const floods = mayFlood ? choose.chance(floodPart) : (given.floodOpen ?? 0) > 0;
+  return floods ? { ...drawFlood(choose), ...given } : faults;
+}
+
+/** Commands are large, so that few of them fill a link. Many small ones would take a run minutes. */
+function drawFlood(choose: Random): Options {
+  const clients = choose.pick([1, 16, 4, 24, 16, 32]);
+  return {
+    ...calm,
+    ...realTimers,
+    ...orderly,
+    nodes: choose.pick([4, 4, 7, 5]),
+    clients,
+    commands: 0,
+    floodOpen: Math.ceil(choose.between(16, 64) / clients),
+    commandBytes: choose.pick([60_000, choose.between(10_000, 60_000)]),
+    faultMs: choose.between(4_000, 9_000),
+    linkBitsPerSecond: choose.between(4e6, 12e6),
+    slowLink: choose.pick(["none", "up", "down"] as const),
+    slowness: choose.between(4, 20),
+    distanceMs: choose.pick([0.5, 10]),
+    processEnds: 0.5,
+    windowBatches: 4,
+    batchCommandsMax,
+    chunkCommandsMax: batchCommandsMax,
+    throughLeader: choose.pick(["none", "all"] as const),
+    inParts: choose.chance(0.25),
+  };
+}
+
 /** Swarm testing: each fault is on with p = 1/2, then its strength is drawn. */
-export function swarm(choose: Random, given: Partial<Options> = {}): Options {
+function swarm(choose: Random, given: Partial<Options>): Options {
   const maybe = (draw: () => number): number => (choose.chance(0.5) ? draw() : 0);
   const upTo = (most: number) => (): number => choose.next() * most;
   const from = (least: number, most: number) => (): number => choose.between(least, most);
@@ -359,7 +410,7 @@ export function milder(options: Options): Options[] {
     { reorder: false },
     { duplicate: 0 },
     { replay: 0 },
-    { linkBitsPerSecond: 0 },
+    ...(isFlood(options) ? [{ floodOpen: Math.ceil(options.floodOpen / 2) }] : [{ linkBitsPerSecond: 0 }]),
     { slowLink: "none" },
     { corrupt: 0 },
     { cutEveryMs: 0, cuts: [] },

@@ -1,5 +1,6 @@
 /** Rare events derived from a run's counts: each kind of fault by its row in the catalogue. */
 import { amidBroadcast, switchPoints } from "./crash-points.ts";
+import { isFlood } from "./options.ts";
 import type { Report } from "./simulation.ts";
 
 type Counts = Pick<
@@ -44,6 +45,7 @@ const tells: Readonly<Record<string, (counts: Counts) => number | undefined>> = 
   "P06 a leader pauses": ({ faults }) => faults.leadersPaused,
   "C01 a client asks all nodes again": ({ clients }) => clients.again,
   "C03 eight clients": ({ options }) => (options.clients >= 8 ? 1 : 0),
+  "C03 sixteen clients flood the links": ({ options }) => (isFlood(options) && options.clients >= 16 ? 1 : 0),
   "C05 a batch with a forged command": ({ clients }) => clients.badBatches,
   "C07 many commands at once": ({ clients }) => clients.burst,
   "B32 a clock jumps": ({ faults }) => faults.jumps,

@@ -68,7 +68,7 @@ export type Surroundings = {
   readonly members: Members;
   readonly tickMs: number;
   /** Of consensus: what the schedule or the story sets. */
-  readonly core: Pick<CoreConfig, TimingOrSize>;
+  readonly core: Pick<CoreConfig, TimingOrSize> & { readonly batchBytesMax?: number };
   readonly chunkCommandsMax: number;
   /** A node starts as if all of these had greeted it. Default: the first validators. */
   readonly everyone?: readonly NodeId[];

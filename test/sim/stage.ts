@@ -2,7 +2,9 @@
 
 import type { Members } from "../../actors/receiver/members.ts";
 import type { Bulk } from "../../actors/sender.ts";
+import { wireBounds } from "../../consensus/bounds.ts";
 import * as proto from "../../wire/gen/juno.ts";
+import { batchBytesMax } from "../../wire/limits.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import type { Cast, Envelope, Tricks } from "./adversary.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
@@ -15,10 +17,20 @@ import type { Intervals } from "./intervals.ts";
 import type { createMarkers } from "./markers.ts";
 import type { Network } from "./network.ts";
 import type { NodeFaults } from "./node-faults.ts";
-import type { Options } from "./options.ts";
+import type { NodeLinks } from "./node-links.ts";
+import { isFlood, type Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import { inOrder, type Schedule } from "./schedule.ts";
-import { boot, closeConnection, crash, deliverFrame, greet, type SimNode, type Surroundings } from "./sim-node.ts";
+import {
+  boot,
+  closeConnection,
+  crash,
+  deliverFrame,
+  greet,
+  type Load,
+  type SimNode,
+  type Surroundings,
+} from "./sim-node.ts";
 import type { Run } from "./simulation.ts";
 import type { Tape } from "./tape.ts";
 import type { Trace } from "./trace.ts";
@@ -39,6 +51,7 @@ export type Stage = Ground & {
   readonly watchers: Watchers;
   readonly markers: ReturnType<typeof createMarkers>["counts"];
   readonly network: Network;
+  readonly links: NodeLinks;
   /** Partitions, by kind. */
   readonly cuts: Readonly<Record<string, number>>;
   readonly faults: NodeFaults;
@@ -84,6 +97,7 @@ export type Watchers = {
   readonly applied: readonly NonNullable<Invariant["onApplied"]>[];
   readonly report: readonly NonNullable<Invariant["onReport"]>[];
   readonly boot: readonly NonNullable<Invariant["onBoot"]>[];
+  readonly carried: readonly NonNullable<Invariant["onCarried"]>[];
   readonly survey: readonly NonNullable<Invariant["onSurvey"]>[];
 };
 
@@ -113,6 +127,15 @@ export function hear(stage: Stage, node: SimNode, client: ClientId, frame: Uint8
 export function hearEnd(stage: Stage, node: SimNode, client: ClientId): void {
   const { life } = node;
   atNode(stage, node, () => node.life === life && closeConnection(node, client + 1));
+}
+
+/** A frame has passed the links of two nodes. */
+export function noteCarried(stage: Stage, fromSlot: number, toSlot: number, frame: Uint8Array, sentMs: number): void {
+  const from = stage.nodes[fromSlot];
+  const to = stage.nodes[toSlot];
+  if (from === undefined || to === undefined || !stage.isHonest[fromSlot]) return;
+  for (const look of stage.watchers.carried)
+    look(stage.world, { from, to, frame, sentMs, passedMs: stage.schedule.now() });
 }
 
 /** A frame of another node arrives. */
@@ -218,6 +241,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     members: stage.members,
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
+    ...(isFlood(stage.options) && { load: realLoad(stage) }),
     everyone: stage.copies.map((_, id) => id as NodeId),
     throughLeader: throughLeaderIn(stage),
     chunkCommandsMax: stage.options.chunkCommandsMax,
@@ -279,6 +303,12 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
   };
 }
 
+/** The limits of a real node. Its threads take no time, so that only links can delay a flood. */
+function realLoad({ schedule }: Stage): Load {
+  const limits = { commandsWaitingMax: 20_000, bounds: wireBounds };
+  return { ...limits, now: schedule.now, check: 0, apply: () => 0, onWork: () => undefined };
+}
+
 function throughLeaderIn({ nodes, options: { throughLeader } }: Stage): NodeId[] {
   if (throughLeader === "none") return [];
   return nodes.map(({ id }) => id).filter((id) => throughLeader === "all" || id % 3 !== 2);
@@ -296,6 +326,7 @@ function coreOf(options: Options): Surroundings["core"] {
     batchDelayTicks: 1,
     ...(options.applierBytesMax !== undefined && { applierBytesMax: options.applierBytesMax }),
     batchCommandsMax: options.batchCommandsMax,
+    ...(isFlood(options) && { batchBytesMax }),
     ...(options.inParts && { savedBytesMin: Number.NEGATIVE_INFINITY }),
   };
 }

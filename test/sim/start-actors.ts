@@ -110,7 +110,7 @@ function startConsensus({ node, around }: Life, durable: Durable): consensus.Sta
         tickMs: around.tickMs,
         self: node.id,
         throughLeaderFrom: around.throughLeader?.includes(node.id) ? 1 : 0,
-        batchBytesMax: 64 * 1024,
+        batchBytesMax: around.core.batchBytesMax ?? 64 * 1024,
         bounds: load?.bounds ?? simBounds,
         hash: sha256,
         workOf: expectedWork,

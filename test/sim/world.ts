@@ -50,6 +50,15 @@ export type Applied = {
   readonly outcome: Uint8Array;
 };
 
+/** A frame that has passed its sender's uplink and its receiver's downlink. */
+export type Carried = {
+  readonly from: SimNode;
+  readonly to: SimNode;
+  readonly frame: Uint8Array;
+  readonly sentMs: number;
+  readonly passedMs: number;
+};
+
 /** One invariant with its state. Each hook throws if the invariant is broken; all hooks see honest nodes only. */
 export type Invariant = {
   readonly name: string;
@@ -67,6 +76,8 @@ export type Invariant = {
   readonly onReport?: (world: World, node: SimNode, payload: Uint8Array) => void;
   /** A node starts again, or for the first time, and has read its disk. */
   readonly onBoot?: (world: World, node: SimNode) => void;
+  /** A frame of a node has passed the links on its way to another node. */
+  readonly onCarried?: (world: World, carried: Carried) => void;
   /** A node answers a client. */
   readonly onReply?: (world: World, node: SimNode, client: ClientId, body: Body) => void;
   /** Looks at all nodes: every 256 events and at the end. */

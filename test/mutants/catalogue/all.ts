@@ -8,6 +8,7 @@ import { changeMutants } from "./changes.ts";
 import { clientMutants } from "./clients.ts";
 import { commitMutants } from "./commits.ts";
 import { electionMutants } from "./elections.ts";
+import { floodMutants } from "./floods.ts";
 import { linkMutants } from "./links.ts";
 import { partMutants } from "./parts.ts";
 import { pingMutants } from "./pings.ts";
@@ -24,6 +25,7 @@ export const allMutants: readonly Mutant[] = [
   ...linkMutants,
   ...pingMutants,
   ...partMutants,
+  ...floodMutants,
   ...reportMutants,
   ...catchUpMutants,
   ...changeMutants,

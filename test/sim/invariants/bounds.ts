@@ -1,14 +1,13 @@
 /** Invariants of sizes. */
 import { partRoomMax } from "../../../actors/receiver/command-parts.ts";
 import { noCommands, rowCount } from "../../../actors/receiver/command-rows.ts";
+import { wireBounds } from "../../../consensus/bounds.ts";
 import { pointsPerNodeMax } from "../../../consensus/evidence-book.ts";
 import { lastIndex } from "../../../consensus/tail.ts";
-import { simBounds } from "../disk.ts";
 import type { SimNode } from "../sim-node.ts";
 import { broken, type Invariant, lifeKey } from "../world.ts";
 
-/** As the node is set up here (see start-actors.ts), and the receiver's own bounds. */
-const commandsWaitingMax = 200;
+/** The receiver's own bounds. */
 const queuedMax = 4096 + 1024;
 const pointsMax = 4096;
 
@@ -25,6 +24,7 @@ export function bounded(): Invariant {
       if (count > most) broken(name, `node ${id} keeps ${count} ${what}, ${most} are the most`);
     };
     const { lanes } = actors.receiver;
+    const { commandsWaitingMax } = actors.receiver.config;
     for (const { frames } of [lanes.votes, lanes.appends]) atMost("frames in a lane", frames, queuedMax * validators);
     const { waiting, commands, room } = lanes.commands;
     const queued = [...waiting.lines.values()].flatMap(({ items, head }) => items.slice(head));
@@ -42,7 +42,7 @@ export function bounded(): Invariant {
       const displaced = [...core.pool.turns.lines.values()]
         .flatMap(({ items, head }) => items.slice(head))
         .filter((one) => one?.gone === false && !one.takesRoom).length;
-      atMost("displaced commands", displaced, simBounds.accepted.entries);
+      atMost("displaced commands", displaced, (core.config.bounds ?? wireBounds).accepted.entries);
       atMost("commands that wait", core.pool.waitingCount - displaced, commandsWaitingMax + overdrawn);
     }
     atMost("timeouts", core.timeouts.size, validators);
@@ -65,7 +65,7 @@ export function fitsAFrame(): Invariant {
     onSign: (_, node, body) => {
       if (body.$case !== "appendEntries" && body.$case !== "syncResponse") return;
       const { length } = body.value.entries;
-      const most = simBounds.message.entries;
+      const most = (node.actors?.consensus.core.config.bounds ?? wireBounds).message.entries;
       if (length > most) broken(name, `node ${node.id} signs a message with ${length} entries, ${most} are the most`);
     },
   };
