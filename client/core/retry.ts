@@ -203,10 +203,12 @@ export function isChosenLate(retry: Retry, request: RequestId): boolean {
 
 /** The requests to repeat now; to be called often, some twenty times a second. */
 export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
-  if (pending.requests.size === 0) return { requests: [], silent: false };
-  const silent = retry.round.length === 0 && now - retry.quietSince >= silenceMs(retry);
+  const [first] = pending.requests;
+  if (first === undefined) return { requests: [], silent: false };
+  const [oldest, { firstSentAt }] = first;
+  // Large commands are shown one at a time, so on a full link no agreement ends the silence, although no request waits for that long.
+  const silent = retry.round.length === 0 && now - Math.max(retry.quietSince, firstSentAt) >= silenceMs(retry);
   if (silent || retry.isRoundDue) {
-    const [oldest = retry.lateRequest] = pending.requests.keys();
     retry.roundKind = nextRoundKind(retry, oldest);
     retry.round = retry.roundKind === "probe" ? [oldest] : [...pending.requests.keys()];
   }
@@ -219,6 +221,17 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
     return { requests: requests.taken, silent };
   }
   return { requests: nextChunk(retry, pending, skippedRequests(retry, pending, now), now).taken, silent: false };
+}
+
+const smallBytesMax = 4096;
+
+/**
+ * True if a due request also goes to the validators that have got it already, since their answers may be lost. A large command has more
+ * probably met a full link, so its first repeat goes only to the others.
+ */
+export function needsCopies({ requests }: Pending, id: RequestId): boolean {
+  const request = requests.get(id);
+  return request !== undefined && (request.command.length <= smallBytesMax || request.repeats > 1);
 }
 
 /** After slow answers a silence has to last longer, up to three times: repeats would slow an overloaded cluster further. */

@@ -50,7 +50,16 @@ import {
   raiseSeenIndex,
   receiveAnswer,
 } from "./queries.ts";
-import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequests, repeatAll, showFurther } from "./retry.ts";
+import {
+  dueRequests,
+  endSilence,
+  excuseStall,
+  isChosenLate,
+  lateRequests,
+  needsCopies,
+  repeatAll,
+  showFurther,
+} from "./retry.ts";
 import { markRecorded, repeatRequests, sendSigned, sendUpTo } from "./send-in-order.ts";
 import { chooseSpare, endOfSpare, endSpare, type SpareEnd, shortenPause, sparingRequestsMax } from "./spare-nodes.ts";
 import { answeringNodes, newestOf, type State } from "./state.ts";
@@ -246,7 +255,9 @@ function onTick(state: State, now: number): void {
   if (poller !== undefined) askNext(poller, now, due.silent);
   if (queries !== undefined) continueQueries(queries, now);
   state.repeated += due.requests.length;
-  repeatRequests(pump, due.requests, preference.connected);
+  const doubted = due.requests.filter((request) => needsCopies(pending, request));
+  repeatRequests(pump, doubted, preference.connected);
+  sendUpTo(pump, preference.connected, due.requests.at(-1) ?? 0);
 }
 
 /** Commands need not wait long for a validator, since it gets them later. Its answers are given up on only afterwards. */
