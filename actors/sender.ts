@@ -69,12 +69,12 @@ export type Mail =
   | Configured;
 
 /**
- * Bulk has a connection of its own to each peer, so that no vote, ping or election waits behind it. A priority within one connection
- * would not do: a frame can have megabytes, and the operating system queues as much again.
+ * Frames with commands are bulk. Bulk has a connection of its own to each peer, so that no vote, ping or election waits behind it.
+ * A priority within one connection would not do: a frame can have megabytes, and the operating system queues as much again.
  */
 export type Bulk = {
-  /** The frame is dropped if it has not begun to leave within this time. */
-  readonly keepMs: number;
+  /** Asked while the frame is the next one to leave. If nobody needs it any more, it is dropped. */
+  readonly isStale: () => boolean;
 };
 
 export type Io = {
@@ -82,6 +82,8 @@ export type Io = {
   readonly sign: (input: Uint8Array, ...signed: Uint8Array[]) => Uint8Array;
   /** Queues a frame for a peer; if the queue is full, the oldest frames are dropped. */
   readonly transmit: (to: NodeId, frame: Uint8Array, bulk?: Bulk) => void;
+  /** Milliseconds on a monotonic clock. */
+  readonly now: () => number;
 };
 
 export type State = {
@@ -100,6 +102,12 @@ export type State = {
   leader: NodeId | undefined;
   /** The peers that get hints with their AEs. */
   readonly hinted: Set<NodeId>;
+  /** The terms that this node has led, and that are over. */
+  termsLed: number;
+  /** The number of answers with entries that each peer was sent. */
+  readonly answersTo: Map<NodeId, number>;
+  /** Until when no parts are passed on to each peer. */
+  readonly partsPausedUntil: Map<NodeId, number>;
   /** Default: "alone". */
   readonly modes: Map<ClientId, AnswerMode>;
   /** The clients that get their results without rows and events. */
@@ -112,6 +120,9 @@ export function start(config: Config, io: Io): State {
     ...{ config, io, counters: {}, id: origin.hash, validators: idsOf(configuration), barrier: createBarrier(2) },
     ...noTerm,
     hinted: new Set(),
+    termsLed: 0,
+    answersTo: new Map(),
+    partsPausedUntil: new Map(),
     modes: new Map(),
     short: new Set(),
   };
@@ -133,7 +144,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "pass":
       tally(state.counters, "parts passed on");
-      for (const node of mail.to) state.io.transmit(node, mail.frame, { keepMs: mail.waitMs });
+      for (const node of mail.to) passPart(state, node, mail.frame, mail.waitMs);
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
@@ -141,6 +152,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       else state.short.delete(mail.client);
       return [];
     case "leader":
+      if (state.leader === state.config.self) state.termsLed++;
       state.leader = mail.leader;
       return [];
     case "results":
@@ -166,6 +178,25 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     default:
       return unreachable(mail);
   }
+}
+
+/** In waits for parts: ten seconds by default. The operating system's buffer has to drain, and fills again at each further attempt. */
+const pauseWaits = 30;
+
+/**
+ * A part expires in its queue once the peer has stopped waiting for it. The next ones would come too late as well. They would also keep
+ * a slow uplink full, where they delay TCP's acknowledgements, and so the batches that this node receives.
+ * The peer gets enough parts from others, or asks the leader.
+ */
+function passPart({ io, partsPausedUntil, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
+  const queuedMs = io.now();
+  const isStale = (): boolean => {
+    if (io.now() - queuedMs <= waitMs) return false;
+    partsPausedUntil.set(node, io.now() + pauseWaits * waitMs);
+    return true;
+  };
+  if (queuedMs < (partsPausedUntil.get(node) ?? 0)) tally(counters, "parts skipped");
+  else io.transmit(node, frame, { isStale });
 }
 
 type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };
@@ -240,20 +271,33 @@ function sendOut(state: State, message: Outgoing): Post[] {
   const hinted = hintedFrame(state, message, frame);
   if (message.kind === "append" && message.entries) tally(state.counters, "bytes of batches", hinted.length);
   const holders = message.kind === "append" ? sendParts(state, message, hinted) : [];
-  const bulk = bulkOf(message);
   for (const node of recipients(state, message.to)) {
-    if (!holders.includes(node)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame, bulk);
+    if (holders.includes(node)) continue;
+    state.io.transmit(node, state.hinted.has(node) ? hinted : frame, bulkOf(state, message, node));
   }
   return includesSelf(state, message.to) ? ownVote(body, signature) : [];
 }
 
-/**
- * Relays and fetched entries are bulk. A leader's AEs and its own parts are not: they have to keep their order with its heartbeats, and
- * the link window keeps their queue short.
- */
-function bulkOf(message: Outgoing): Bulk | undefined {
-  const isBulk = message.kind === "relay" || (message.kind === "sync" && message.segments.length > 0);
-  return isBulk ? { keepMs: Number.POSITIVE_INFINITY } : undefined;
+function bulkOf(state: State, message: Outgoing, to: NodeId): Bulk | undefined {
+  switch (message.kind) {
+    case "append": {
+      // A heartbeat has to stay behind the entries. Only the AE that proves an election does not.
+      if (message.entries === undefined && message.header.proof !== undefined) return undefined;
+      const { termsLed } = state;
+      return { isStale: () => state.termsLed > termsLed };
+    }
+    case "sync": {
+      if (message.segments.length === 0) return undefined;
+      // A peer that asks again before this answer has left gets the same entries again, or needs others by now.
+      const answers = (state.answersTo.get(to) ?? 0) + 1;
+      state.answersTo.set(to, answers);
+      return { isStale: () => state.answersTo.get(to) !== answers };
+    }
+    case "relay":
+      return { isStale: () => false };
+    default:
+      return undefined;
+  }
 }
 
 /** Sends each holder its part of an AE's frame, and returns the holders. */
@@ -275,7 +319,7 @@ function sendParts(state: State, message: Extract<Outgoing, { kind: "append" }>,
   const signed = seal(state, "part", encodeSigned(state.id, config.self, { $case: "part", value })).frame;
   for (const [position, part] of parts.entries()) {
     const holder = holders[position];
-    if (holder !== undefined) state.io.transmit(holder, withHints(signed, part));
+    if (holder !== undefined) state.io.transmit(holder, withHints(signed, part), bulkOf(state, message, holder));
   }
   return holders;
 }

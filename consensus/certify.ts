@@ -7,6 +7,7 @@ import { sameBytes } from "../wire/types.ts";
 import { isActive } from "./change.ts";
 import { propose } from "./lead.ts";
 import { commitTo, holds } from "./log.ts";
+import { endFirstRound } from "./pacing/link-load.ts";
 import { beginRepeat, isLongStalled } from "./pacing/round-time.ts";
 import { beginPassing } from "./passing.ts";
 import type { Effect, Outgoing, Recipients } from "./protocol.ts";
@@ -24,6 +25,7 @@ export function onReplicated(state: State, certificate: Certificate): Effect[] {
     if (pending === undefined || comparePoints(certificate, pending) > 0) state.pendingReplication = certificate;
     return effects;
   }
+  endFirstRound(state, certificate.index);
   effects.push(...passCertificate(state, "replication", certificate));
   const release = [commitVote(state, certificate)];
   if (comparePoints(certificate, pointOf(state, state.lock)) <= 0) {
@@ -48,9 +50,15 @@ export function onCommitted(state: State, certificate: Certificate): Effect[] {
   if (holds(state, certificate)) return [...effects, ...commitTo(state, certificate), ...propose(state)];
   const pending = state.pendingCommit;
   if (pending === undefined) state.sync.fetchTick = state.tick;
-  if (pending === undefined || certificate.index > pending.index) state.pendingCommit = certificate;
+  if (pending !== undefined && certificate.index <= pending.index) return effects;
+  state.pendingCommit = certificate;
+  if (pending !== undefined && state.earlierCommits.length < earlierCommitsMax)
+    state.earlierCommits = [...state.earlierCommits, pending];
   return effects;
 }
+
+/** Several windows of batches. A node that is further behind fetches the entries with their certificates. */
+const earlierCommitsMax = 32;
 
 /** Two commit certificates for different logs at one index take more than f liars: no guarantee holds any more. */
 export function conflictsWithCommit(state: State, certificate: Certificate): Effect[] {
@@ -73,11 +81,16 @@ export function retryPending(state: State): Effect[] {
     state.pendingReplication = undefined;
     effects.push(...onReplicated(state, replication));
   }
-  if (commit !== undefined && (commit.index <= commitIndexOf(state) || holds(state, commit))) {
-    state.pendingCommit = undefined;
-    effects.push(...onCommitted(state, commit));
-  }
-  return effects;
+  if (commit === undefined) return effects;
+  const reached = [...state.earlierCommits, commit].findLast(
+    (certificate) => certificate.index <= commitIndexOf(state) || holds(state, certificate),
+  );
+  if (reached === undefined) return effects;
+  state.earlierCommits = state.earlierCommits.filter(({ index }) => index > reached.index);
+  if (reached === commit) state.pendingCommit = undefined;
+  // Entries are coming without a request, and an answer would only queue the same ones again.
+  else if (reached.index > commitIndexOf(state)) state.sync.fetchTick = state.tick;
+  return [...effects, ...onCommitted(state, reached)];
 }
 
 /** To be called at heartbeats. After a long stall the votes go to all, since the leader may be withholding the certificates. */

@@ -21,10 +21,11 @@ import { addProposed } from "./pacing/backlog.ts";
 import { batchLimitsOf, isDue } from "./pacing/batching.ts";
 import { removeBatch } from "./pacing/command-pool.ts";
 import { uncommittedWorkMax } from "./pacing/limits.ts";
+import { createLinkLoad, timeLargeBatch } from "./pacing/link-load.ts";
 import { createCopies, windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork } from "./pacing/log-work.ts";
 import { timeBatch } from "./pacing/round-work.ts";
-import { isWorthCutting, routesOf } from "./parts.ts";
+import { isLargeBatch, isWorthCutting, routesOf } from "./parts.ts";
 import { beginPassing, extendPassing } from "./passing.ts";
 import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, type State } from "./state.ts";
@@ -42,6 +43,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     inFlight: [],
     partsIndex: 0 as LogIndex,
     copies: createCopies(state),
+    linkLoad: createLinkLoad(),
     cutTick: state.tick,
     sentTick: state.tick,
     remindedTick: state.tick,
@@ -103,7 +105,9 @@ export function propose(state: State): Effect[] {
     timeBatch(state, index);
     role.cutTick = state.tick;
     role.sentTick = state.tick;
-    const holders = isWorthCutting(state, routes.holders, bytesOf([segment])) ? routes.holders : undefined;
+    const bytes = bytesOf([segment]);
+    const holders = isWorthCutting(state, role, routes.holders.length, bytes) ? routes.holders : undefined;
+    if (isLargeBatch(state, bytes)) timeLargeBatch(state, role, holders ? routes.wholeCopies / routes.copies : 1);
     if (holders !== undefined) role.partsIndex = index;
     const first = { hints: gatherHints(rows), holders };
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.

@@ -12,11 +12,13 @@ import { configuredBy } from "./committed-change.ts";
 import { usableDisplaced } from "./displaced.ts";
 import { addCommitted } from "./pacing/backlog.ts";
 import { markDisplaced, markLogged } from "./pacing/command-pool.ts";
+import { endSecondRound } from "./pacing/link-load.ts";
 import { addCarried } from "./pacing/link-window.ts";
 import { endRound } from "./pacing/round-time.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
+import { countCommitted } from "./terms/suspicion.ts";
 import { resetTimeouts } from "./terms/timers.ts";
 import { markUsed } from "./used-requests.ts";
 
@@ -132,8 +134,9 @@ export function restoreLockChain(state: State): Write[] {
 
 /** Moves the commit index up to a certificate's point, which the log must hold. */
 export function commitTo(state: State, certificate: Certificate): Effect[] {
-  if (state.role.kind !== "leader") state.role.suspicion.recentEntries += certificate.index - state.tail.base;
+  const count = certificate.index - state.tail.base;
   const segments = advance(state.tail, certificate.index);
+  countCommitted(state, count, bytesOf(segments));
   state.commit = certificate;
   state.sync.fetchFailures = 0;
   const configured = configuredBy(state.configuration, segments);
@@ -150,6 +153,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   const { role } = state;
   addCarried(state, bytesOf(segments));
   endRound(state);
+  if (role.kind === "leader") endSecondRound(state, role);
   if (role.kind === "leader") role.inFlight = role.inFlight.filter((end) => end > certificate.index);
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);
   resetTimeouts(state);

@@ -9,15 +9,16 @@ import { willPass } from "./passing.ts";
 import type { Leader, State } from "./state.ts";
 import { exchangesCertificates } from "./votes.ts";
 
-/** Parts cost a hop, and a message for each pair of followers. They have to spare the leader's link this much: 26 ms at 10 Mbit/s. */
+/** Parts cost a message for each pair of followers. They have to spare the leader's link this much: 26 ms at 10 Mbit/s. */
 const savedBytesMin: number = 32 * 1024;
 
 /** How the leader's next batch travels, if it is large. */
 export type Routes = {
   /** The followers that get a part, and pass it on to each other. */
   readonly holders: readonly NodeId[];
-  /** How many copies of it the leader's link carries. */
+  /** How many copies of it the leader's link carries, and how many it would carry without parts. */
   readonly copies: number;
+  readonly wholeCopies: number;
 };
 
 /**
@@ -30,14 +31,24 @@ export function routesOf(state: State, role: Leader): Routes {
   const reached = validators.filter((node) => node !== config.self && greetings.get(node) && !farBehind.includes(node));
   const holders = reached.filter((node) => !exchangesCertificates(state, node) && !willPass(role, node));
   const needed = partsNeeded(validators.length);
-  if (holders.length < needed) return { holders: [], copies: reached.length };
-  return { holders, copies: reached.length - holders.length + holders.length / needed };
+  const whole = { holders: [], copies: reached.length, wholeCopies: reached.length };
+  if (holders.length < needed || !isWorthCutting(state, role, holders.length, config.batchBytesMax)) return whole;
+  return { ...whole, holders, copies: reached.length - holders.length + holders.length / needed };
 }
 
-/** True if a batch with so many bytes of commands is large enough for parts. */
-export function isWorthCutting({ validators, config }: State, holders: readonly NodeId[], bytes: number): boolean {
-  const partBytes = bytes / partsNeeded(validators.length) + partOverheadBytes;
-  return holders.length > 0 && holders.length * (bytes - partBytes) >= (config.savedBytesMin ?? savedBytesMin);
+/** True if a batch with so many bytes of commands goes in parts. Where the leader's link has room, parts would only cost a hop. */
+export function isWorthCutting(state: State, { linkLoad }: Leader, holders: number, bytes: number): boolean {
+  const savedMin = state.config.savedBytesMin ?? (linkLoad.isFull ? savedBytesMin : Number.POSITIVE_INFINITY);
+  return holders > 0 && savedBytes(state, holders, bytes) >= savedMin;
+}
+
+/** True if a batch could go in parts. Smaller ones say little about the link. */
+export function isLargeBatch(state: State, bytes: number): boolean {
+  return savedBytes(state, state.validators.length - 1, bytes) >= savedBytesMin;
+}
+
+function savedBytes({ validators }: State, holders: number, bytes: number): number {
+  return holders * (bytes - bytes / partsNeeded(validators.length) - partOverheadBytes);
 }
 
 /** The peers to which this node may pass its parts: those that have greeted it, and are still connected. */

@@ -7,7 +7,14 @@
  */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
-import { bytesOf, followsUncommitted, markRelayed, oldestOfAll, waitingOfClient } from "./pacing/command-pool.ts";
+import {
+  bytesOf,
+  followsUncommitted,
+  markRelayed,
+  oldestOfAll,
+  type Waiting,
+  waitingOfClient,
+} from "./pacing/command-pool.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { waitingLines } from "./pacing/turns.ts";
 import type { Effect } from "./protocol.ts";
@@ -23,10 +30,11 @@ export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   if (state.tick < role.relaysGatherUntil && isLeaderBehind(state)) return [];
   role.relaysGatherUntil = state.tick + gatherPart * state.config.electionTimeoutTicksMin;
   const ids = clients ?? waitingLines(pool.turns).map(({ client }) => client);
+  const oldest = oldestOfAll(pool);
   return relayTo(
     state,
     role.leader,
-    Array.from(ids, (client) => nextRun(state, client)),
+    Array.from(ids, (client) => nextRun(state, client, oldest)),
   );
 }
 
@@ -43,9 +51,10 @@ function isLeaderBehind({ pool, tick, config }: State): boolean {
 
 /**
  * The commands of one client that are relayed now: its oldest ones, unless they went within the last election timeout. They may fill
- * half the link's window, or else an equal share of that. So a client's oldest command never waits for other clients.
+ * half the link's window, or else an equal share of that. Only the command that has waited longest of all may exceed this: an exception
+ * for each client would let many clients fill the link.
  */
-function nextRun(state: State, client: number): Row[] {
+function nextRun(state: State, client: number, longestWaiting: Waiting | undefined): Row[] {
   const { pool, config, tick } = state;
   const [oldest] = waitingOfClient(pool, client);
   if (oldest === undefined || followsUncommitted(pool, oldest)) return [];
@@ -58,7 +67,7 @@ function nextRun(state: State, client: number): Row[] {
   const run: Row[] = [];
   for (const waiting of waitingOfClient(pool, client)) {
     room -= bytesOf(waiting);
-    if (run.length >= countMax || (run.length > 0 && room < 0)) break;
+    if (run.length >= countMax || (room < 0 && waiting !== longestWaiting)) break;
     markRelayed(pool, waiting, tick);
     run.push(waiting);
   }

@@ -27,6 +27,7 @@ import type { FollowerView } from "./followers.ts";
 import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
+import type { LinkLoad } from "./pacing/link-load.ts";
 import type { Copies } from "./pacing/link-window.ts";
 import { createRounds, type Rounds } from "./pacing/round-time.ts";
 import type { Passing } from "./passing.ts";
@@ -61,7 +62,7 @@ export type Config = {
   readonly throughLeaderFrom?: number;
   /** The default is `wireBounds`; tests use smaller ones. */
   readonly bounds?: Bounds;
-  /** The default is that of parts.ts; tests cut smaller batches. */
+  /** With this, tests cut the batches that spare so many bytes, whether or not the link is full (parts.ts). */
   readonly savedBytesMin?: number;
   /** The default is that of pacing/applier-gate.ts; tests use less. */
   readonly applierBytesMax?: number;
@@ -143,6 +144,7 @@ export type Leader = {
   /** The end of the newest batch that went in parts. */
   partsIndex: LogIndex;
   readonly copies: Copies;
+  readonly linkLoad: LinkLoad;
   /** When the newest batch was cut. */
   cutTick: number;
   sentTick: number;
@@ -224,6 +226,8 @@ export type State = {
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
+  /** The commit certificates that `pendingCommit` has replaced, in order. Votes overtake parts, so their entries may still come. */
+  earlierCommits: readonly Certificate[];
   readonly sync: Sync;
   /** The newest SYNC request of each peer that came too early. */
   heldQuestions: ReadonlyMap<NodeId, SyncRequest>;
@@ -284,6 +288,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     greetings,
     pendingReplication: undefined,
     pendingCommit: undefined,
+    earlierCommits: [],
     sync: createSync(tick, committed.index),
     heldQuestions: new Map(),
     successor: undefined,

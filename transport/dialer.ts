@@ -36,10 +36,10 @@ export type DialerStats = {
 export type Dialer = {
   /**
    * Queues a frame, connected or not; the frame must not change until it is sent. A full queue drops its oldest frames. Returns false
-   * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed. With `keepMs`, the
-   * frame is dropped if its write has not begun within that time.
+   * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed. The frame is
+   * dropped if `isStale` returns true before its write has begun.
    */
-  send(frame: Uint8Array, keepMs?: number): boolean;
+  send(frame: Uint8Array, isStale?: () => boolean): boolean;
   /** As in the statistics, which cost more. */
   isConnected(): boolean;
   stats(): DialerStats;
@@ -81,7 +81,7 @@ export function dial(config: DialerConfig): Dialer {
   connect(state);
   const idleChecks = idleCheckMs === undefined ? undefined : setInterval(expectAnswer, idleCheckMs, state);
   return {
-    send: (frame, keepMs) => send(state, frame, keepMs),
+    send: (frame, isStale) => send(state, frame, isStale),
     isConnected: () => isConnected(state),
     stats: () => statsOf(state),
     close: (drainMs) => {
@@ -91,10 +91,10 @@ export function dial(config: DialerConfig): Dialer {
   };
 }
 
-function send(state: DialerState, frame: Uint8Array, keepMs: number | undefined): boolean {
+function send(state: DialerState, frame: Uint8Array, isStale?: () => boolean): boolean {
   assert(state.config.protocol !== "pull", "a pull socket sends nothing");
   if (state.closing !== undefined) return false;
-  const accepted = state.outbox.offer(frame, keepMs);
+  const accepted = state.outbox.offer(frame, isStale);
   state.active?.link.wake();
   expectAnswer(state);
   return accepted;

@@ -17,16 +17,16 @@ type OutboxStats = {
   /** Frames handed to the operating system whole. */
   readonly sent: number;
   readonly sentBytes: number;
-  /** Frames that a full queue dropped or refused, and frames that were too old. */
+  /** Frames that a full queue dropped or refused, and frames that were too old or stale. */
   readonly dropped: number;
 };
 
 export type Outbox = {
   /**
-   * Queues a frame, which must not change until it is sent; returns false if it is refused, which counts as dropped. With `keepMs`, the
-   * frame expires unless it is taken within that time.
+   * Queues a frame, which must not change until it is sent; returns false if it is refused, which counts as dropped. `isStale` is asked
+   * while the frame is the first that waits, and can drop it.
    */
-  offer(frame: Uint8Array, keepMs?: number): boolean;
+  offer(frame: Uint8Array, isStale?: () => boolean): boolean;
   /** Returns the next batch: up to `bytesMax` bytes, but at least one frame if any waits. It counts as queued until `confirm`. */
   take(bytesMax: number): readonly Uint8Array[];
   /** To be called when the last batch is written. */
@@ -48,8 +48,8 @@ type Queue = {
   head: number;
   /** How many of the waiting frames, the oldest ones, were there at the last call of `dropOld`. */
   old: number;
-  /** When frames expire, by `performance.now`. Most queues never have such a frame. */
-  expiries: WeakMap<Uint8Array, number> | undefined;
+  /** For the frames that can become stale. Most queues never have one. */
+  staleTests: WeakMap<Uint8Array, () => boolean> | undefined;
   /** The batch that is being written. */
   taken: Uint8Array[];
   queuedBytes: number;
@@ -60,9 +60,9 @@ type Queue = {
 
 export function createOutbox(limits: OutboxLimits, whenFull: WhenFull): Outbox {
   const counts = { queuedBytes: 0, sent: 0, sentBytes: 0, dropped: 0 };
-  const queue: Queue = { limits, whenFull, waiting: [], head: 0, old: 0, expiries: undefined, taken: [], ...counts };
+  const queue: Queue = { limits, whenFull, waiting: [], head: 0, old: 0, staleTests: undefined, taken: [], ...counts };
   return {
-    offer: (frame, keepMs) => offer(queue, frame, keepMs),
+    offer: (frame, isStale) => offer(queue, frame, isStale),
     take: (bytesMax) => takeBatch(queue, bytesMax),
     confirm: () => confirm(queue),
     rewind: () => rewind(queue),
@@ -82,8 +82,8 @@ function queuedFrames({ waiting, head, taken }: Queue): number {
   return waiting.length - head + taken.length;
 }
 
-function offer(queue: Queue, frame: Uint8Array, keepMs: number | undefined): boolean {
-  dropExpired(queue);
+function offer(queue: Queue, frame: Uint8Array, isStale?: () => boolean): boolean {
+  dropStale(queue);
   // A frame that can never fit must not displace others.
   const possible = queue.whenFull === "dropOldest" && frame.length <= queue.limits.queueBytesMax;
   while (possible && isFullFor(queue, frame) && dropOldest(queue));
@@ -93,19 +93,15 @@ function offer(queue: Queue, frame: Uint8Array, keepMs: number | undefined): boo
   }
   queue.waiting.push(frame);
   queue.queuedBytes += frame.length;
-  if (keepMs !== undefined) {
-    queue.expiries ??= new WeakMap();
-    queue.expiries.set(frame, performance.now() + keepMs);
+  if (isStale !== undefined) {
+    queue.staleTests ??= new WeakMap();
+    queue.staleTests.set(frame, isStale);
   }
   return true;
 }
 
-/** Drops frames from the front while they have expired. */
-function dropExpired(queue: Queue): void {
-  const { expiries } = queue;
-  if (expiries === undefined) return;
-  const now = performance.now();
-  while ((expiries.get(queue.waiting[queue.head] ?? noFrame) ?? now) < now) dropOldest(queue);
+function dropStale(queue: Queue): void {
+  while (queue.staleTests?.get(queue.waiting[queue.head] ?? noFrame)?.()) dropOldest(queue);
 }
 
 function isFullFor(queue: Queue, frame: Uint8Array): boolean {
@@ -118,7 +114,7 @@ function takeBatch(queue: Queue, bytesMax: number): readonly Uint8Array[] {
   assert(taken.length === 0, "a batch was taken before the last one was confirmed or rewound");
   let bytes = 0;
   for (;;) {
-    dropExpired(queue);
+    dropStale(queue);
     const next = queue.waiting[queue.head];
     if (next === undefined || (taken.length > 0 && bytes + next.length > bytesMax)) return taken;
     bytes += next.length;

@@ -45,7 +45,7 @@ function arrivingAnswer({ opened, commands, isSpecial }: Admitted): readonly Pos
   if (opened?.body.$case !== "syncResponse") return [];
   const { node, prevIndex, end } = opened.body.value;
   const index = (prevIndex + rowCount(commands)) as LogIndex;
-  if (end?.$case !== "commit" || end.value.index !== index) return [];
+  if (end?.$case !== "commit" || end.value.index !== index || index === prevIndex) return [];
   // It may end in a change of the configuration: then the next answer could not be verified yet.
   if (isSpecial) return [];
   return [{ to: "consensus", mail: { kind: "answerArriving", node, index } }];

@@ -19,7 +19,7 @@ import type { NodeSetup } from "./boot.ts";
 type Link = {
   readonly url: string;
   readonly dialer: Dialer;
-  /** Dialed at the first frame of bulk. A healthy cluster with wide links has none. */
+  /** Dialed at the first frame of bulk. On wide links, most followers have none for each other. */
   bulk: Dialer | undefined;
 };
 
@@ -103,7 +103,7 @@ export function transmit(links: PeerLinks, node: NodeId, frame: Uint8Array, bulk
   if (bulk === undefined) link.dialer.send(frame);
   else {
     link.bulk ??= dial(dialerConfig(links, node, link.url));
-    link.bulk.send(frame, bulk.keepMs);
+    link.bulk.send(frame, bulk.isStale);
   }
 }
 
@@ -122,9 +122,8 @@ export function validatorLinks({ configured, validators, byNode }: PeerLinks): P
     });
 }
 
-/** Only the main connection may drain: a closing node's last votes and TOs matter, and its bulk does not. */
 async function closeDialers(link: Link | undefined, drainMs: number): Promise<void> {
-  await Promise.all([link?.dialer.close(drainMs), link?.bulk?.close(0)]);
+  await Promise.all([link?.dialer.close(drainMs), link?.bulk?.close(drainMs)]);
 }
 
 function closeLink({ byNode, leaving }: PeerLinks, node: NodeId): void {

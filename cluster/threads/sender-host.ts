@@ -27,7 +27,11 @@ export async function host({ setup, ports, observer, notes, shared }: Boot): Pro
     advise: healthReporter("addresses", (note) => notes.postMessage(note)),
     onRefused: (node) => shell.send({ to: "consensus", mail: { kind: "refused", node } }),
   });
-  const io: Io = { sign, transmit: (to, frame, bulk) => transmit(links, to, frame, bulk) };
+  const io: Io = {
+    sign,
+    transmit: (to, frame, bulk) => transmit(links, to, frame, bulk),
+    now: () => performance.now(),
+  };
   let state: State | undefined;
   const behaviour = {
     receive: (mail: Mailbox["sender"]) => {

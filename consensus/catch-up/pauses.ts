@@ -1,4 +1,5 @@
 /** The pauses between SYNC requests; times are in ticks. Source: docs/internals/catching-up.md, SYNC. */
+import type { NodeId } from "../../wire/types.ts";
 import { patienceTicks } from "../pacing/round-time.ts";
 import type { State } from "../state.ts";
 
@@ -19,6 +20,19 @@ export function hearsNoLeader({ role, sync, tick, restartedTick, config }: State
   return tick - (role.kind === "leader" ? restartedTick : sync.leaderTick) >= config.electionTimeoutTicksMax;
 }
 
+/** True if this node follows a leader whose AEs reach it. */
+export function hearsLeader(state: State): boolean {
+  return state.role.kind === "follower" && state.role.leader !== undefined && !hearsNoLeader(state);
+}
+
+/**
+ * True if this node leaves missing entries to its leader for now, which also answers NACKs. On a full link, votes overtake the entries,
+ * and fetching them as well would make the queue longer, and so cause the next request.
+ */
+export function awaitsLeader(state: State, waitedTicks: number): boolean {
+  return state.sync.fetchFailures === 0 && !hearsNoLeader(state) && waitedTicks < state.config.electionTimeoutTicksMin;
+}
+
 /**
  * True if another SYNC request may be sent. An answer may have a megabyte, so a request waits for twice the usual time of
  * answers. Until one helps, the time between requests doubles, so that slow nodes do not drown in answers.
@@ -33,7 +47,19 @@ export function mayAsk(state: State): boolean {
 }
 
 /**
- * The least wait for entries or votes that are probably on their way. A request brings whole entries, and so adds to the queue that has
+ * To be called when a peer's answer arrives. On a narrow link, the next peer has been asked by then. If only answers of the peer that
+ * was asked last counted, this node would never learn how slow they are, and would fetch all entries several times.
+ */
+export function timeAnswer({ sync, tick, config }: State, node: NodeId): void {
+  const askedTick = sync.askedTicks.get(node);
+  if (askedTick === undefined) return;
+  sync.askedTicks = new Map([...sync.askedTicks].filter(([asked]) => asked !== node));
+  const ticks = Math.min(tick - askedTick, answerHeartbeatsMax * config.heartbeatTicks);
+  sync.answerTicks = Math.ceil((sync.answerTicks + ticks) / 2);
+}
+
+/**
+ * The least wait for votes that are probably on their way. A request brings whole entries, and so adds to the queue that has
  * delayed them. With default timers this is two heartbeats, but it grows with `timeoutScale` and with slow rounds, as the queues do.
  */
 export function underWayTicks(state: State): number {

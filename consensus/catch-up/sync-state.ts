@@ -19,6 +19,8 @@ export type Sync = {
   /** The first entry of that question, and where the answer ends that is being verified. */
   askedFrom: LogIndex;
   arrivedUpTo: LogIndex;
+  /** When each peer was last asked, until it answers. */
+  askedTicks: ReadonlyMap<NodeId, number>;
   /** Mean time until answers arrive, in ticks; newer ones count more. */
   answerTicks: number;
   /** The commit index at which this node last asked for more before it had verified the previous answer. */
@@ -53,6 +55,7 @@ export function createSync(tick: number, commitIndex: LogIndex): Sync {
     askedNode: undefined,
     askedFrom: noIndex,
     arrivedUpTo: noIndex,
+    askedTicks: new Map(),
     answerTicks: 0,
     earlyAt: noIndex,
     aheadIndex: commitIndex,

@@ -19,7 +19,7 @@ import { enterTerm, raiseLock } from "../terms/election.ts";
 import { exchangesCertificates } from "../votes.ts";
 import { lockSoughtFrom } from "./fetch-lock.ts";
 import { collect } from "./gather.ts";
-import { hearsNoLeader, mayAsk, underWayTicks } from "./pauses.ts";
+import { awaitsLeader, hearsLeader, hearsNoLeader, mayAsk, timeAnswer, underWayTicks } from "./pauses.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -40,11 +40,8 @@ export function knownIndex({ tail, pendingCommit, sync }: State): number {
 
 /** Asks for the entries of a pending commit certificate, a different node each time. */
 export function fetchIfDue(state: State): Effect[] {
-  const { pendingCommit, sync, tick, tail } = state;
-  if (pendingCommit === undefined || !mayAsk(state)) return [];
-  // The others need not wait for the slowest followers, whose parts may still travel.
-  const isUnderWay = sync.fetchFailures === 0 && sync.aheadIndex <= lastIndex(tail) && !hearsNoLeader(state);
-  if (isUnderWay && tick - sync.fetchTick < underWayTicks(state)) return [];
+  const { pendingCommit, sync, tick } = state;
+  if (pendingCommit === undefined || !mayAsk(state) || awaitsLeader(state, tick - sync.fetchTick)) return [];
   return fetch(state, pendingCommit);
 }
 
@@ -72,7 +69,8 @@ export function askIfStalled(state: State): Effect[] {
   // In a slow round, the answer would only bring entries that this node has.
   const isLacking = state.sync.aheadIndex > lastIndex(state.tail);
   const patience = isLacking ? 2 * state.config.heartbeatTicks : underWayTicks(state);
-  if (state.tick - state.sync.stalledTick < patience || !mayAsk(state)) return [];
+  const stalledTicks = state.tick - state.sync.stalledTick;
+  if (stalledTicks < patience || !mayAsk(state) || (isLacking && awaitsLeader(state, stalledTicks))) return [];
   // The first request goes to the leader, which learns from it that this node lacks certificates (passing.ts). If it passes them
   // anyway, they probably wait on its uplink, and an answer would add to that queue.
   const leader = state.role.kind === "follower" ? state.role.leader : undefined;
@@ -111,20 +109,24 @@ function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
  * One peer after the other. This node may reach few of them, so after a silence it asks the last one that answered. A node that is
  * cut off returns to that one each second time, since the silence may only mean that nothing is new.
  */
-function nextPeer({ sync, config }: State, nodes: readonly NodeId[]): NodeId | undefined {
+function nextPeer({ sync, config, greetings }: State, nodes: readonly NodeId[]): NodeId | undefined {
   const { source, isCutOff, fetchFailures } = sync;
   if (source !== undefined && sync.isSourceNext && (isCutOff || fetchFailures > 0)) {
     sync.isSourceNext = false;
     return source;
   }
   if (isCutOff) sync.isSourceNext = true;
-  const others = nodes.filter((node) => node !== config.self);
+  const peers = nodes.filter((node) => node !== config.self);
+  // A dead leader has signed the last certificates, and each request to it would cost a whole pause.
+  const living = peers.filter((node) => !greetings.has(node) || greetings.get(node) !== undefined);
+  const others = living.length > 0 ? living : peers;
   return others.length > 1 ? others[sync.fetchAttempts++ % others.length] : others[0];
 }
 
 function ask(state: State, node: NodeId, fromIndex: LogIndex, want: Point | undefined): Effect[] {
   state.sync.fetchTick = state.tick;
   state.sync.askedNode = node;
+  state.sync.askedTicks = new Map(state.sync.askedTicks).set(node, state.tick);
   state.sync.askedFrom = fromIndex;
   const value: SyncRequest = { node: state.config.self, fromIndex, want };
   return [{ kind: "send", message: { kind: "body", to: [node], body: { $case: "syncRequest", value } } }];
@@ -135,9 +137,9 @@ function ask(state: State, node: NodeId, fromIndex: LogIndex, want: Point | unde
  * may be a lie, so this happens only once at each commit index.
  */
 export function onAnswerArriving(state: State, node: NodeId, index: LogIndex): Effect[] {
+  timeAnswer(state, node);
   if (node !== state.sync.askedNode || index < state.sync.askedFrom) return [];
   state.sync.arrivedUpTo = index;
-  state.sync.answerTicks = Math.ceil((state.sync.answerTicks + state.tick - state.sync.fetchTick) / 2);
   return askEarly(state, node);
 }
 
@@ -146,8 +148,15 @@ function askEarly(state: State, node: NodeId): Effect[] {
   if (state.sync.earlyAt === commitIndex || state.tick < state.sync.pausedUntil) return [];
   state.sync.earlyAt = commitIndex;
   state.sync.fetchTick = state.tick;
-  const known = Math.max(state.pendingCommit?.index ?? 0, state.sync.aheadIndex);
-  return known > state.sync.arrivedUpTo ? ask(state, node, (state.sync.arrivedUpTo + 1) as LogIndex, undefined) : [];
+  const { arrivedUpTo } = state.sync;
+  return lacksMore(state, arrivedUpTo) ? ask(state, node, (arrivedUpTo + 1) as LogIndex, undefined) : [];
+}
+
+/** True if entries above `index` are known to exist, and will not come by themselves as the leader's AEs. */
+function lacksMore(state: State, index: LogIndex): boolean {
+  const { role, sync } = state;
+  if (!hearsLeader(state) || role.kind !== "follower") return knownIndex(state) > index;
+  return (role.early[0]?.header.prevIndex ?? sync.aheadIndex) > index;
 }
 
 export function onSyncResponse(state: State, header: SyncHeader, entries: Entries): Effect[] {
@@ -226,6 +235,8 @@ function adoptCommitted(state: State, certificate: Certificate, fresh: readonly 
   if (askedNode !== undefined && askedFrom === commitIndexOf(state) + 1) {
     if (arrivedUpTo >= askedFrom) effects.push(...askEarly(state, askedNode));
   }
+  // The leader's AEs continue from here. Under load some are always on their way, so this node would never stop fetching them again.
+  else if (hearsLeader(state) && !lacksMore(state, lastIndex(state.tail))) state.sync.fetchFailures = 0;
   // More entries are known to be committed: ask for the next ones at once.
   else if (state.pendingCommit !== undefined) effects.push(...fetch(state, state.pendingCommit));
   else if (state.sync.aheadIndex > lastIndex(state.tail)) effects.push(...askOneOf(state, state.validators));

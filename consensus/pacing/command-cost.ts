@@ -12,11 +12,17 @@ export type ExpectedWork = (data: Uint8Array, start: number, end: number) => num
  * microseconds.
  */
 const ownWork = 25;
-const workPerByte = 0.01;
+/** With less, a client would get two of the largest commands into one turn, and its next ones would wait twice as long. */
+const workPerByte = 0.02;
+
+/** The microseconds that a node spends on these commands outside the state machine. */
+export function processorWorkOf(count: number, bytes: number): number {
+  return ownWork * count + workPerByte * bytes;
+}
 
 /** Cost of a command for its client's turn, in microseconds of a node's time. */
 export function turnCostOf(bytes: number, work: number): number {
-  return ownWork + workPerByte * bytes + work;
+  return processorWorkOf(1, bytes) + work;
 }
 
 /**

@@ -24,6 +24,8 @@ const allowanceTimeouts = 2.5;
 const forgivenPart = 1 / 8;
 /** A cluster is busy if it commits so many entries in an election timeout. Lateness then counts only in part: a new leader would not help. */
 const busyEntriesMin = 200;
+/** Large commands keep links busy, and expensive ones the applier. So many bytes or microseconds count as one entry. */
+const busyEntryBytes = 1000;
 const busyEntryMicros = 1000;
 const busyPart = 1 / 12;
 /** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
@@ -42,6 +44,11 @@ export function watchLeader(state: State, lag: number): Effect[] {
   if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, lag);
   if (term === origin.term || tick - enteredTick < hiddenPart * config.electionTimeoutTicksMin) return [];
   return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, lag)];
+}
+
+/** To be called at each commit. */
+export function countCommitted({ role }: State, entries: number, bytes: number): void {
+  if (role.kind !== "leader") role.suspicion.recentEntries += Math.max(entries, bytes / busyEntryBytes);
 }
 
 /**

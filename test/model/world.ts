@@ -234,6 +234,7 @@ export function calm(core: State): State {
   core.sync.askedNode = undefined;
   core.sync.askedFrom = core.tail.base;
   core.sync.arrivedUpTo = core.tail.base;
+  core.sync.askedTicks = new Map();
   core.sync.answerTicks = 0;
   core.sync.earlyAt = core.tail.base;
   core.sync.aheadIndex = core.tail.base;
@@ -430,6 +431,7 @@ function keyOf(core: State, durable: Durable): Fingerprint {
   key.add(Number(core.termProof?.$case === "timeout"));
   addPoint(key, core.pendingReplication);
   addPoint(key, core.pendingCommit);
+  for (const certificate of core.earlierCommits) addPoint(key, certificate);
   for (const { id } of members) {
     const held = core.heldVotes.get(id);
     key.add(Number(core.timeouts.has(id))).add(held?.term);

@@ -11,6 +11,7 @@ import { chooseVoting } from "../../cluster/node/choose-rounds.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
+import { batchBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";
@@ -139,6 +140,7 @@ const coreOf = ({
   windowBatches,
   batchDelayTicks: 2,
   batchCommandsMax: 2000,
+  batchBytesMax,
   ...(savedBytesMin !== undefined && { savedBytesMin }),
 });
 
@@ -399,7 +401,7 @@ function carry(
   const connectionWith = (other: number): number => 2 * other + (bulk === undefined ? 0 : 1);
   const enter = down === undefined ? arrive : () => down(connectionWith(from), frame.length, arrive);
   const travel = (): void => wires(`${from} to ${to}`, roundTripMs / 2, enter);
-  const leave = up === undefined ? travel : () => up(connectionWith(to), frame.length, travel, bulk?.keepMs);
+  const leave = up === undefined ? travel : () => up(connectionWith(to), frame.length, travel, bulk);
   if (threads[from] === undefined) leave();
   else sendOut(threads[from], leave);
 }

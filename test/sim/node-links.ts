@@ -64,8 +64,8 @@ export function createNodeLinks({ options, choose, schedule, nodes }: Around): N
       const isWanted = (): boolean => nodes[from]?.life === life && !unplugged.has(to);
       const connectionWith = (other: number): number => 2 * other + (bulk === undefined ? 0 : 1);
       // TCP keeps the queue for a slow downlink at the sender. So frames expire there too, and are lost with their sender.
-      const enter = (): void => links[to]?.down(connectionWith(from), bytes, then, bulk?.keepMs, isWanted);
-      links[from]?.up(connectionWith(to), bytes, enter, bulk?.keepMs, isWanted);
+      const enter = (): void => links[to]?.down(connectionWith(from), bytes, then, bulk, isWanted);
+      links[from]?.up(connectionWith(to), bytes, enter, bulk, isWanted);
     },
     withClient: (slot, way, connection, bytes, then) => {
       const life = nodes[slot]?.life;

@@ -178,6 +178,7 @@ function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): send
       },
       // A crash may have come after an earlier frame of the same message.
       transmit: (to, frame, bulk) => (isAlive(life) ? around.transmit(node.id, to, frame, bulk) : undefined),
+      now: () => around.clock?.(node).now ?? 0,
     },
   );
 }
