@@ -18,7 +18,7 @@ import { endRound } from "./pacing/round-time.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
-import { countCommitted } from "./terms/suspicion.ts";
+import { countCommitted } from "./terms/recent-entries.ts";
 import { resetTimeouts } from "./terms/timers.ts";
 import { markUsed } from "./used-requests.ts";
 

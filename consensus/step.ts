@@ -57,7 +57,8 @@ import {
   onRefused,
 } from "./terms/leader-gone.ts";
 import { pingIfDue, updateHub, updateSeeking } from "./terms/pings.ts";
-import { countWork, watchLeader } from "./terms/suspicion.ts";
+import { countWork } from "./terms/recent-entries.ts";
+import { watchLeader } from "./terms/suspicion.ts";
 import {
   forgetOldTimeouts,
   joinOthers,

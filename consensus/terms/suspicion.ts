@@ -5,7 +5,7 @@
  * Source: docs/internals/elections.md, Slow leaders.
  */
 import { gather, type Row } from "../../wire/entries.ts";
-import type { ClientId, LogIndex } from "../../wire/types.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { appliedIndexOf, applierIsBehind } from "../pacing/backlog.ts";
 import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "../pacing/command-pool.ts";
 import type { Effect } from "../protocol.ts";
@@ -13,7 +13,7 @@ import { commitIndexOf, type State, type Suspicion } from "../state.ts";
 import { lastIndex, slice } from "../tail.ts";
 import { giveUpTerm, othersAsk } from "./timeouts.ts";
 
-// The ten values below are guesses that were tuned together; no formula gives them. To judge a change, run test/sim/worst-leader.test.ts
+// The values below are guesses that were tuned together; no formula gives them. To judge a change, run test/sim/worst-leader.test.ts
 // for the delay that a leader can add, and test/sim/hand-overs.test.ts for the cost of needless hand-overs.
 
 /** A command is late after this part of the shortest election timeout. */
@@ -24,9 +24,6 @@ const allowanceTimeouts = 2.5;
 const forgivenPart = 1 / 8;
 /** A cluster is busy if it commits so many entries in an election timeout. Lateness then counts only in part: a new leader would not help. */
 const busyEntriesMin = 200;
-/** Large commands keep links busy, and expensive ones the applier. So many bytes or microseconds count as one entry. */
-const busyEntryBytes = 1000;
-const busyEntryMicros = 1000;
 const busyPart = 1 / 12;
 /** A leader can fill the log with commands of its own, so a command that has waited for so many election timeouts counts in full. */
 const overdueTimeouts = 4;
@@ -44,26 +41,6 @@ export function watchLeader(state: State, lag: number): Effect[] {
   if (role.kind === "follower" && role.leader !== undefined) return judge(state, role.suspicion, lag);
   if (term === origin.term || tick - enteredTick < hiddenPart * config.electionTimeoutTicksMin) return [];
   return [...showUnrelayed(state, role.suspicion), ...judge(state, role.suspicion, lag)];
-}
-
-/** To be called at each commit. */
-export function countCommitted({ role }: State, entries: number, bytes: number): void {
-  if (role.kind !== "leader") role.suspicion.recentEntries += Math.max(entries, bytes / busyEntryBytes);
-}
-
-/**
- * A thread that also applies commands gets its ticks between them, so `applierIsBehind` alone misses most of their work. The entries up to
- * `index` have counted at their commit, so only work beyond theirs is added.
- */
-export function countWork(
-  { role, backlog }: State,
-  index: LogIndex,
-  spent: readonly (readonly [ClientId, number])[],
-): void {
-  if (role.kind === "leader") return;
-  const entries = Math.max(0, index + 1 - (backlog.committed[0]?.first ?? index + 1));
-  const micros = spent.reduce((sum, [, took]) => sum + took, 0);
-  role.suspicion.recentEntries += Math.max(0, micros / busyEntryMicros - entries);
 }
 
 /** Without a leader to relay them to, a witness shows a client's commands to all validators at once. */
