@@ -17,9 +17,11 @@ import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
 export type Config = { readonly chunkCommandsMax: number };
 
+type Serve = { readonly kind: "serve"; readonly to: NodeId; readonly fromIndex: LogIndex; readonly bytesMax: number };
+
 export type Mail =
   | { readonly kind: "write"; readonly write: Write; readonly release: readonly Outgoing[] }
-  | { readonly kind: "serve"; readonly to: NodeId; readonly fromIndex: LogIndex }
+  | Serve
   | { readonly kind: "applyStored"; readonly first: LogIndex; readonly last: LogIndex }
   /** No more mail waits: writes are synced now. */
   | { readonly kind: "drained" };
@@ -31,6 +33,7 @@ export type Store = {
   readonly committedChunk: (
     from: LogIndex,
     commandsMax: number,
+    bytesMax: number,
   ) => { readonly prevHash: Digest; readonly segments: readonly Segment[]; readonly commit: Certificate } | undefined;
 };
 
@@ -46,11 +49,8 @@ export type State = {
   readonly counters: Counters;
   writes: Write[];
   release: Outgoing[];
-  /**
-   * The nodes that wait for committed entries, with the first index each one needs; a new request replaces an older
-   * one.
-   */
-  readonly asked: Map<NodeId, LogIndex>;
+  /** The nodes that wait for committed entries; a new request replaces an older one. */
+  readonly asked: Map<NodeId, Serve>;
 };
 
 /** The most writes in one sync; then they are synced even if more mail waits. */
@@ -72,7 +72,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       state.release.push(...mail.release);
       return state.writes.length >= writesPerSyncMax ? sync(state) : [];
     case "serve":
-      state.asked.set(mail.to, mail.fromIndex);
+      state.asked.set(mail.to, mail);
       return [];
     case "applyStored": {
       const synced = sync(state);
@@ -122,13 +122,13 @@ function sync(state: State): Post[] {
 
 /** Runs after the sync, so that votes do not wait for nodes that catch up. */
 function serveAll(state: State): Post[] {
-  const asked = [...state.asked];
+  const asked = [...state.asked.values()];
   state.asked.clear();
-  return asked.flatMap(([to, fromIndex]) => serve(state, to, fromIndex));
+  return asked.flatMap((request) => serve(state, request));
 }
 
-function serve(state: State, to: NodeId, fromIndex: LogIndex): Post[] {
-  const chunk = state.io.store.committedChunk(fromIndex, state.config.chunkCommandsMax);
+function serve(state: State, { to, fromIndex, bytesMax }: Serve): Post[] {
+  const chunk = state.io.store.committedChunk(fromIndex, state.config.chunkCommandsMax, bytesMax);
   if (chunk === undefined) return [];
   tally(state.counters, "chunks served");
   const prevIndex = (fromIndex - 1) as LogIndex;

@@ -3,8 +3,9 @@
  * to a frame of log. Each answer uses up a part of the peer's share, and the next question has to wait for it.
  * Source: docs/internals/catching-up.md.
  */
-import { commandsPerMessageMax } from "../wire/limits.ts";
+import { commandsPerMessageMax, partBytesMax } from "../wire/limits.ts";
 import type { NodeId, SyncRequest } from "../wire/types.ts";
+import { windowBytes } from "./pacing/link-window.ts";
 import type { State } from "./state.ts";
 
 /**
@@ -12,6 +13,17 @@ import type { State } from "./state.ts";
  * time.
  */
 const entriesPerHalf = 1024;
+
+/** A full answer of small commands fits. */
+const answerBytesMin = 512 * 1024;
+
+/**
+ * The size of an answer with entries. One that takes seconds on a narrow link looks lost, so the peer would ask all others for the same
+ * entries. The link window tells how much links have lately carried in a part of an election timeout.
+ */
+export function answerBytesMax(state: State): number {
+  return Math.min(partBytesMax, Math.max(answerBytesMin, windowBytes(state)));
+}
 
 /** True if a peer may get a long answer now. It may be up to a heartbeat ahead of its share. */
 export function mayAnswer({ servedTick, tick, config }: State, node: NodeId): boolean {

@@ -13,7 +13,7 @@ import {
   type Point,
   sameBytes,
 } from "../wire/types.ts";
-import { chargeAnswer, mayAnswer } from "./answers.ts";
+import { answerBytesMax, chargeAnswer, mayAnswer } from "./answers.ts";
 import { firstWithin, wireBounds } from "./bounds.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
@@ -153,14 +153,15 @@ export function onNack(state: State, nack: Nack): Effect[] {
   const lacksParts = agrees && nack.lastIndex < role.partsIndex;
   if (lacksParts) beginPassing(state, nack.node, nack.lastIndex, lastIndex(tail));
   if (nack.commitIndex < tail.base && !isOnItsWay) {
-    const serve: Effect = { kind: "serve", to: nack.node, fromIndex: (nack.commitIndex + 1) as LogIndex };
+    const fromIndex = (nack.commitIndex + 1) as LogIndex;
+    const serve: Effect = { kind: "serve", to: nack.node, fromIndex, bytesMax: answerBytesMax(state) };
     if (nack.commitIndex >= tail.recent.from) return [serve];
     // Only a proven leader can show it how far the log goes, so that it asks for the rest by itself.
     return [serve, sendAppend(state, [nack.node], lastIndex(tail), lastHash(tail), undefined, role.proof)];
   }
   const from = agrees ? nack.lastIndex : (Math.min(nack.commitIndex, lastIndex(tail)) as LogIndex);
   // If all followers lack parts, whole copies of a full window would delay the certificates beyond the election timeout.
-  return resume(state, nack.node, from, role.proof, lacksParts ? windowBytes(state) / 2 : Number.POSITIVE_INFINITY);
+  return resume(state, nack.node, from, role.proof, lacksParts ? windowBytes(state) / 2 : answerBytesMax(state));
 }
 
 /**

@@ -132,7 +132,7 @@ export type Effect =
    */
   | { readonly kind: "repeat"; readonly requests: readonly RepeatedCommand[] }
   /** Send committed entries from `fromIndex` on from the ledger to this node. */
-  | { readonly kind: "serve"; readonly to: NodeId; readonly fromIndex: LogIndex }
+  | { readonly kind: "serve"; readonly to: NodeId; readonly fromIndex: LogIndex; readonly bytesMax: number }
   /**
    * A committed entry has created another configuration. This core is closed: once all mail of the old configuration is
    * gone, `enterNext` (change.ts) returns the next one.

@@ -14,6 +14,8 @@ export type Tail = {
   segments: Segment[];
   /** Bytes of all commands in the segments. */
   bytes: number;
+  /** Bytes of all commands that were committed since this node's start. */
+  committedBytes: number;
   /** The last committed entries, for followers that are a little behind. */
   recent: Recent;
 };
@@ -32,6 +34,7 @@ export function createTail(base: LogIndex, baseHash: Digest, segments: readonly 
     baseHash,
     segments: [...segments],
     bytes: bytesOf(segments),
+    committedBytes: 0,
     recent: { from: base, hash: baseHash, parts: [] },
   };
 }
@@ -103,7 +106,10 @@ export function advance(tail: Tail, index: LogIndex): Segment[] {
   tail.base = index;
   tail.baseHash = hash.slice() as Digest;
   const weighed = left.map((segment) => ({ segment, bytes: commandBytes(segment.entries) }));
-  for (const { bytes } of weighed) tail.bytes -= bytes;
+  for (const { bytes } of weighed) {
+    tail.bytes -= bytes;
+    tail.committedBytes += bytes;
+  }
   tail.recent = newestOf({ ...tail.recent, parts: [...tail.recent.parts, ...weighed] });
   return left;
 }

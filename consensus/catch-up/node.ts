@@ -127,6 +127,7 @@ function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core, needs
     inForce: { configuration, origin },
     appliedIndex: appliedIndexOf(backlog, tail.base),
     fetchedIndex: tail.base,
+    fetchedBytes: tail.committedBytes,
     hasRoom: waiting.length < waitingMax,
     needsLearner: !isActive(core) || isLost || sync.isCutOff,
     needsManifest,

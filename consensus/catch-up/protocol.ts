@@ -70,6 +70,8 @@ export type Position = {
   readonly appliedIndex: LogIndex;
   /** For a node, which fetches ahead of its state machine: the last committed entry that it has. Default: `appliedIndex`. */
   readonly fetchedIndex?: LogIndex;
+  /** For a node: the bytes of all entries that it has fetched. Only their growth counts. */
+  readonly fetchedBytes?: number;
   /** False stops further requests for entries. */
   readonly hasRoom: boolean;
   /** True if it gets no entries as a validator. */

@@ -3,7 +3,7 @@
  * Source: docs/internals/catching-up.md.
  */
 import type { Certificate, LogIndex, SyncRequest } from "../../wire/types.ts";
-import { chargeAnswer, holdQuestion, mayAnswer, removeDueQuestions } from "../answers.ts";
+import { answerBytesMax, chargeAnswer, holdQuestion, mayAnswer, removeDueQuestions } from "../answers.ts";
 import { answerOf, wireBounds } from "../bounds.ts";
 import { holds } from "../log.ts";
 import { beginPassing } from "../passing.ts";
@@ -22,7 +22,7 @@ export function onSyncRequest(state: State, request: SyncRequest): Effect[] {
     if (fromIndex > state.tail.recent.from)
       beginPassing(state, node, (fromIndex - 1) as LogIndex, commitIndexOf(state));
     chargeAnswer(state, node, commitIndexOf(state) - fromIndex + 1);
-    return [{ kind: "serve", to: node, fromIndex }];
+    return [{ kind: "serve", to: node, fromIndex, bytesMax: answerBytesMax(state) }];
   }
   const { lock } = state;
   if (want === undefined || lock === undefined || comparePoints(want, lock) !== 0) return [];

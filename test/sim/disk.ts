@@ -102,7 +102,8 @@ export function createDisk(
       for (const write of writes) take(disk, write);
     },
     read: (from, to) => slice(disk, from, to),
-    committedChunk: (from, commandsMax) => committedChunk(disk, from, commandsMax),
+    committedChunk: (from, commandsMax, bytesMax = Number.POSITIVE_INFINITY) =>
+      committedChunk(disk, from, commandsMax, bytesMax),
     durable: () => {
       const { kept, displaced, base } = disk;
       return { ...kept, ...(base && { base }), tail: slice(disk, commitIndex(disk) + 1, lastIndex(disk)), displaced };
@@ -124,7 +125,12 @@ export function createDisk(
 
 const noVotes = { vote: undefined, lock: undefined, acknowledged: undefined };
 
-function committedChunk(disk: State, from: LogIndex, commandsMax: number): ReturnType<Store["committedChunk"]> {
+function committedChunk(
+  disk: State,
+  from: LogIndex,
+  commandsMax: number,
+  bytesMax: number,
+): ReturnType<Store["committedChunk"]> {
   const { bounds } = disk;
   const entriesMax = Math.min(commandsMax, bounds.message.entries);
   // One configuration must be able to verify it, so it ends at the next change.
@@ -132,7 +138,10 @@ function committedChunk(disk: State, from: LogIndex, commandsMax: number): Retur
     from + entriesMax - 1,
     disk.changes.find(({ origin }) => origin.index >= from)?.origin.index ?? Number.POSITIVE_INFINITY,
   );
-  const fitting = firstWithin(slice(disk, from, end), { entries: entriesMax, bytes: bounds.part.bytes }).at(-1);
+  const fitting = firstWithin(slice(disk, from, end), {
+    entries: entriesMax,
+    bytes: Math.min(bytesMax, bounds.part.bytes),
+  }).at(-1);
   const within = disk.certificates.filter(({ index }) => index >= from && fitting && index <= lastOf(fitting));
   const commit = within.at(-1) ?? disk.certificates.find((one) => one.index >= from);
   const prevHash = hashAt(disk, (from - 1) as LogIndex);
