@@ -102,7 +102,7 @@ export function createDisk(
       for (const write of writes) take(disk, write);
     },
     read: (from, to) => slice(disk, from, to),
-    committedChunk: (from, commandsMax, bytesMax = Number.POSITIVE_INFINITY) =>
+    committedChunk: (from, commandsMax, bytesMax) =>
       committedChunk(disk, from, commandsMax, bytesMax),
     durable: () => {
       const { kept, displaced, base } = disk;

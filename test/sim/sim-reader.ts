@@ -33,7 +33,7 @@ export function startReader({
       return { newest, proofs: all.filter(({ commit }) => (commit?.index ?? 0) > from) };
     },
     read: (from, entriesMax) => {
-      const chunk = disk.committedChunk(from, entriesMax);
+      const chunk = disk.committedChunk(from, entriesMax, Number.POSITIVE_INFINITY);
       if (chunk === undefined) return undefined;
       const entries = chunk.segments.flatMap(({ entries: rows }) =>
         Array.from({ length: rows.count }, (_, row) => ({
