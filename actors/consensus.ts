@@ -11,7 +11,7 @@
  */
 
 import type { Missed } from "../consensus/catch-up/manifest-request.ts";
-import { knownIndex } from "../consensus/catch-up/sync.ts";
+import { knownIndex } from "../consensus/catch-up/pauses.ts";
 import { isActive } from "../consensus/change.ts";
 import { idleTicks } from "../consensus/idle.ts";
 import { enterNext } from "../consensus/next-core.ts";

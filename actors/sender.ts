@@ -48,6 +48,8 @@ export type Config = {
   readonly self: NodeId;
   /** The configuration in force when the node starts. */
   readonly inForce: InForce;
+  /** The shortest one. */
+  readonly electionTimeoutMs: number;
   /** SHA-256. */
   readonly hash: Hash;
 };
@@ -283,8 +285,10 @@ function bulkOf(state: State, message: Outgoing, to: NodeId): Bulk | undefined {
     case "append": {
       // A heartbeat has to stay behind the entries. Only the AE that proves an election does not.
       if (message.entries === undefined && message.header.proof !== undefined) return undefined;
-      const { termsLed } = state;
-      return { isStale: () => state.termsLed > termsLed };
+      // A follower whose queue is longer than a timeout cannot keep up. The gap makes it say so, and then it gets no more batches.
+      const { termsLed, io, config } = state;
+      const staleMs = io.now() + config.electionTimeoutMs;
+      return { isStale: () => state.termsLed > termsLed || io.now() > staleMs };
     }
     case "sync": {
       if (message.segments.length === 0) return undefined;

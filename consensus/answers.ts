@@ -15,7 +15,7 @@ import type { State } from "./state.ts";
 const entriesPerHalf = 1024;
 
 /** A full answer of small commands fits. */
-const answerBytesMin = 512 * 1024;
+export const answerBytesMin: number = 512 * 1024;
 
 /**
  * The size of an answer with entries. One that takes seconds on a narrow link looks lost, so the peer would ask all others for the same

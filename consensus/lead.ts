@@ -143,7 +143,9 @@ export function onNack(state: State, nack: Nack): Effect[] {
   const agrees = own !== undefined && sameBytes(own, nack.lastHash);
   // A new certificate will soon cover the uncommitted entries and all before them.
   const isOnItsWay = agrees && lastIndex(tail) > tail.base;
-  const isFarBehind = nack.commitIndex < tail.recent.from && !isOnItsWay;
+  // On a narrow link, each further answer would wait behind the new batches, so the follower would never close its gap.
+  const needsSeveralAnswers = agrees && bytesOf(atHand(tail, nack.lastIndex)) - tail.bytes > answerBytesMax(state);
+  const isFarBehind = (nack.commitIndex < tail.recent.from && !isOnItsWay) || needsSeveralAnswers;
   if (isFarBehind && !recordFarBehind(state, role, nack)) return [];
   if (!mayAnswer(state, nack.node)) return [];
   // A recorded complaint counts as answered, so this check comes last.
@@ -152,10 +154,10 @@ export function onNack(state: State, nack: Nack): Effect[] {
   // It may lack the links over which parts come.
   const lacksParts = agrees && nack.lastIndex < role.partsIndex;
   if (lacksParts) beginPassing(state, nack.node, nack.lastIndex, lastIndex(tail));
-  if (nack.commitIndex < tail.base && !isOnItsWay) {
+  if (isFarBehind || (nack.commitIndex < tail.base && !isOnItsWay)) {
     const fromIndex = (nack.commitIndex + 1) as LogIndex;
     const serve: Effect = { kind: "serve", to: nack.node, fromIndex, bytesMax: answerBytesMax(state) };
-    if (nack.commitIndex >= tail.recent.from) return [serve];
+    if (!isFarBehind) return [serve];
     // Only a proven leader can show it how far the log goes, so that it asks for the rest by itself.
     return [serve, sendAppend(state, [nack.node], lastIndex(tail), lastHash(tail), undefined, role.proof)];
   }

@@ -14,8 +14,6 @@ export type Tail = {
   segments: Segment[];
   /** Bytes of all commands in the segments. */
   bytes: number;
-  /** Bytes of all commands that were committed since this node's start. */
-  committedBytes: number;
   /** The last committed entries, for followers that are a little behind. */
   recent: Recent;
 };
@@ -34,7 +32,6 @@ export function createTail(base: LogIndex, baseHash: Digest, segments: readonly 
     baseHash,
     segments: [...segments],
     bytes: bytesOf(segments),
-    committedBytes: 0,
     recent: { from: base, hash: baseHash, parts: [] },
   };
 }
@@ -106,10 +103,7 @@ export function advance(tail: Tail, index: LogIndex): Segment[] {
   tail.base = index;
   tail.baseHash = hash.slice() as Digest;
   const weighed = left.map((segment) => ({ segment, bytes: commandBytes(segment.entries) }));
-  for (const { bytes } of weighed) {
-    tail.bytes -= bytes;
-    tail.committedBytes += bytes;
-  }
+  for (const { bytes } of weighed) tail.bytes -= bytes;
   tail.recent = newestOf({ ...tail.recent, parts: [...tail.recent.parts, ...weighed] });
   return left;
 }

@@ -44,7 +44,8 @@ export async function host({ setup, ports, observer, notes, shared }: Boot): Pro
   return {
     begin: async (inForce) => {
       followConfiguration(links, inForce.configuration);
-      state = start({ cluster, self, inForce, hash: sha256 }, io);
+      const electionTimeoutMs = setup.electionTimeoutMs[0] * (setup.timeoutScale ?? 1);
+      state = start({ cluster, self, inForce, hash: sha256, electionTimeoutMs }, io);
     },
     links: async () => validatorLinks(links),
     status: async () => ({ edges: shell.status(), counters: state?.counters ?? {}, facts: {} }),

@@ -19,6 +19,7 @@ import {
   behindMs,
   budgetMsPerEntry,
   logBudgetMs,
+  narrowMsPerByte,
   nearEntriesMax,
   nearMs,
   retryMs,
@@ -27,7 +28,6 @@ import {
   stalledMs,
   syncMs,
   syncMsMax,
-  syncMsPerByte,
   tickMsMax,
 } from "./limits.ts";
 import { faultyIn, trustedOf } from "./offers.ts";
@@ -61,7 +61,7 @@ export type Stage =
   | { readonly kind: "installing"; readonly session: Session; readonly why: Need["why"] };
 
 /** The oldest commit index that the replica knows of and has not reached, for how long, and where the replica stood at first. */
-type Lag = { readonly index: number; readonly ms: number; readonly from: number; readonly fromBytes: number };
+type Lag = { readonly index: number; readonly ms: number; readonly from: number };
 
 export type CatchUp = {
   readonly config: Config;
@@ -214,7 +214,7 @@ function measureLag(state: CatchUp, position: Position, now: number, waitedMs: n
   // The word of f+1 validators counts more than that of the leader alone.
   state.knownIndex = (session && knownIndexOf(session)) ?? syncIndex;
   const known = Math.max(state.knownIndex ?? 0, position.fetchedIndex ?? 0);
-  state.lag = lagAfter(state.lag, fetchedIndex, known, waitedMs, position.fetchedBytes);
+  state.lag = lagAfter(state.lag, fetchedIndex, known, waitedMs);
   if (state.isStarting) state.isStarting = !endsStart(state, position, known, now);
   state.unapplied = lagAfter(state.unapplied, appliedIndex, known, now - (state.tickedAt ?? now));
   if (fetchedIndex > 1 && fetchedIndex === state.knownIndex) state.isNew = false;
@@ -245,9 +245,9 @@ function endsStart(state: CatchUp, { appliedIndex, leader }: Position, known: nu
   return isInformed && ms < allowedMs && appliedIndex >= Math.min(index, known);
 }
 
-function lagAfter(lag: Lag | undefined, reached: number, known: number, passedMs: number, bytes = 0): Lag | undefined {
+function lagAfter(lag: Lag | undefined, reached: number, known: number, passedMs: number): Lag | undefined {
   if (lag !== undefined && reached < Math.min(lag.index, known)) return { ...lag, ms: lag.ms + passedMs };
-  return reached < known ? { index: known, ms: 0, from: reached, fromBytes: bytes } : undefined;
+  return reached < known ? { index: known, ms: 0, from: reached } : undefined;
 }
 
 /** Opens or closes the session. Returns false if the replica needs no entries from one. */
@@ -258,8 +258,8 @@ function chooseWay(state: CatchUp, position: Position, now: number): boolean {
   // Without the word of f+1 validators, a leader that claims a longer log could prolong the start forever.
   const keepsSession = session !== undefined && (knownIndex > fetchedIndex + nearEntriesMax || state.isStarting);
   const earnedMs = state.isStarting && lag !== undefined ? (fetchedIndex - lag.from) * budgetMsPerEntry : 0;
-  const carryingMs = ((position.fetchedBytes ?? 0) - (lag?.fromBytes ?? 0)) * syncMsPerByte;
-  const isSyncSlow = lag !== undefined && lag.ms >= Math.min(syncMs + Math.max(earnedMs, carryingMs), syncMsMax);
+  const narrowMs = (position.lackingBytes ?? 0) * narrowMsPerByte;
+  const isSyncSlow = lag !== undefined && lag.ms >= Math.min(syncMs + Math.max(earnedMs, narrowMs), syncMsMax);
   const isDownloading = stage.kind === "fetchingSnapshot" && stage.transfer.chosen !== undefined;
   const needsEntries = position.needsLearner || isSyncSlow || keepsSession || isDownloading;
   const needsSession = needsEntries || (position.needsManifest === true && stage.kind !== "fetchingSnapshot");

@@ -25,8 +25,8 @@ export const allPartsBytesMax: number = 2 * gatheredBytesMax;
 export const syncMs = 2_000;
 /** After its start, each entry that it gets adds `budgetMsPerEntry` to that time, up to this: a learner would fetch the same entries. */
 export const syncMsMax = 15_000;
-/** At any time, so does each byte that it gets: from 2 Mbit/s on, its link may be full, and a learner would only compete for it. */
-export const syncMsPerByte = 0.004;
+/** One connection's share of a narrow link that is full: 2 Mbit/s. A second source would only compete with the first one for it. */
+export const narrowMsPerByte = 0.004;
 /** A replica is behind if it lacks an entry that it has known to be committed for this long. */
 export const behindMs = 5_000;
 /** A replica has nearly caught up if it lacks at most this many entries. */

@@ -25,9 +25,9 @@ import {
   wantsManifest,
 } from "./manifest-request.ts";
 import { hasBegun, reportedCommitIndex } from "./node-reports.ts";
+import { knownIndex, lackingBytes } from "./pauses.ts";
 import type { Config, Effect, Event, Position } from "./protocol.ts";
 import { knownIndexOf, newestOf, type Session } from "./session.ts";
-import { knownIndex } from "./sync.ts";
 
 export type NodeEffect =
   | Exclude<Effect, { kind: "committed" | "configured" }>
@@ -127,11 +127,11 @@ function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core, needs
     inForce: { configuration, origin },
     appliedIndex: appliedIndexOf(backlog, tail.base),
     fetchedIndex: tail.base,
-    fetchedBytes: tail.committedBytes,
     hasRoom: waiting.length < waitingMax,
     needsLearner: !isActive(core) || isLost || sync.isCutOff,
     needsManifest,
     syncIndex: knownIndex(core),
+    lackingBytes: lackingBytes(core),
     leader,
     isRetired: farewell !== undefined,
   };

@@ -1,7 +1,11 @@
 /** The pauses between SYNC requests; times are in ticks. Source: docs/internals/catching-up.md, SYNC. */
 import type { NodeId } from "../../wire/types.ts";
+import { answerBytesMin } from "../answers.ts";
 import { patienceTicks } from "../pacing/round-time.ts";
+import { tickMsOf } from "../pacing/round-work.ts";
 import type { State } from "../state.ts";
+import { lastIndex } from "../tail.ts";
+import { narrowMsPerByte } from "./limits.ts";
 
 /** The most times that the pause between requests doubles. */
 const backoffMax = 6;
@@ -9,6 +13,17 @@ const backoffMax = 6;
 const answerHeartbeatsMax = 20;
 /** A node without a leader asks whether there are new entries at all. Silence then means none, or a broken link, rather than slowness. */
 const leaderlessBackoffMax = 2;
+
+/** The highest index up to which others have certainly or probably committed the log. */
+export function knownIndex({ tail, pendingCommit, sync }: State): number {
+  return Math.max(tail.base, pendingCommit?.index ?? 0, sync.aheadIndex);
+}
+
+/** Estimates the bytes of those entries that this node lacks, from the largest ones that it has lately committed. */
+export function lackingBytes(state: State): number {
+  const sizes = state.tail.recent.parts.map(({ segment, bytes }) => bytes / segment.entries.count);
+  return Math.max(0, knownIndex(state) - lastIndex(state.tail)) * Math.max(0, ...sizes);
+}
 
 /** True if others have certainly or probably committed entries that this node has not. */
 export function knowsOfMore({ pendingCommit, sync, tail }: State): boolean {
@@ -42,7 +57,9 @@ export function mayAsk(state: State): boolean {
   const usual = Math.min(2 * state.sync.answerTicks, answerHeartbeatsMax * heartbeatTicks);
   const isGuessing = hearsNoLeader(state) && !knowsOfMore(state);
   const doublings = Math.min(state.sync.fetchFailures, isGuessing ? leaderlessBackoffMax : backoffMax);
-  const patience = Math.max(2 * heartbeatTicks, usual) * 2 ** doublings;
+  // Before the first answer, only its size tells how long it may take. The doubling makes up for the half.
+  const narrowMs = (Math.min(lackingBytes(state), answerBytesMin) * narrowMsPerByte) / 2;
+  const patience = Math.max(2 * heartbeatTicks, usual, narrowMs / tickMsOf(state.config)) * 2 ** doublings;
   return state.tick - state.sync.fetchTick >= patience;
 }
 

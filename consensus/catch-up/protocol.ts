@@ -70,8 +70,6 @@ export type Position = {
   readonly appliedIndex: LogIndex;
   /** For a node, which fetches ahead of its state machine: the last committed entry that it has. Default: `appliedIndex`. */
   readonly fetchedIndex?: LogIndex;
-  /** For a node: the bytes of all entries that it has fetched. Only their growth counts. */
-  readonly fetchedBytes?: number;
   /** False stops further requests for entries. */
   readonly hasRoom: boolean;
   /** True if it gets no entries as a validator. */
@@ -80,6 +78,8 @@ export type Position = {
   readonly needsManifest?: boolean;
   /** For a validator: the index up to which SYNC is fetching entries. */
   readonly syncIndex?: number;
+  /** For a validator: about the size of the entries that it lacks. */
+  readonly lackingBytes?: number;
   /** For a validator: the leader that it follows or is. */
   readonly leader?: NodeId | undefined;
   /** For a removed node: it gets no more entries, and asks for none. */

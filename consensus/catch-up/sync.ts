@@ -19,7 +19,7 @@ import { enterTerm, raiseLock } from "../terms/election.ts";
 import { exchangesCertificates } from "../votes.ts";
 import { lockSoughtFrom } from "./fetch-lock.ts";
 import { collect } from "./gather.ts";
-import { awaitsLeader, hearsLeader, hearsNoLeader, mayAsk, timeAnswer, underWayTicks } from "./pauses.ts";
+import { awaitsLeader, hearsLeader, hearsNoLeader, knownIndex, mayAsk, timeAnswer, underWayTicks } from "./pauses.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -32,11 +32,6 @@ const failuresForgiven = 2;
 
 /** After so many answers of one peer, the next request goes to another: a source may answer just often enough to keep this node behind. */
 const answersInRowMax = 4;
-
-/** The highest index up to which others have certainly or probably committed the log. */
-export function knownIndex({ tail, pendingCommit, sync }: State): number {
-  return Math.max(tail.base, pendingCommit?.index ?? 0, sync.aheadIndex);
-}
 
 /** Asks for the entries of a pending commit certificate, a different node each time. */
 export function fetchIfDue(state: State): Effect[] {

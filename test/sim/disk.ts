@@ -102,8 +102,7 @@ export function createDisk(
       for (const write of writes) take(disk, write);
     },
     read: (from, to) => slice(disk, from, to),
-    committedChunk: (from, commandsMax, bytesMax) =>
-      committedChunk(disk, from, commandsMax, bytesMax),
+    committedChunk: (from, commandsMax, bytesMax) => committedChunk(disk, from, commandsMax, bytesMax),
     durable: () => {
       const { kept, displaced, base } = disk;
       return { ...kept, ...(base && { base }), tail: slice(disk, commitIndex(disk) + 1, lastIndex(disk)), displaced };

@@ -169,7 +169,7 @@ function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): send
   const { node, around } = life;
   const { cluster, hash } = around.members;
   return sender.start(
-    { cluster, self: node.id, inForce, hash },
+    { cluster, self: node.id, inForce, hash, electionTimeoutMs: around.core.electionTimeoutTicksMin * around.tickMs },
     {
       sign: (input, ...messages) => {
         if (isAlive(life)) for (const signed of messages) around.onSign(node, signed);
