@@ -283,12 +283,12 @@ function sendOut(state: State, message: Outgoing): Post[] {
 function bulkOf(state: State, message: Outgoing, to: NodeId): Bulk | undefined {
   switch (message.kind) {
     case "append": {
-      // A heartbeat has to stay behind the entries. Only the AE that proves an election does not.
+      // A heartbeat has to stay behind the entries. Only one with the proof of an election need not.
       if (message.entries === undefined && message.header.proof !== undefined) return undefined;
       // A follower whose queue is longer than a timeout cannot keep up. The gap makes it say so, and then it gets no more batches.
-      const { termsLed, io, config } = state;
-      const staleMs = io.now() + config.electionTimeoutMs;
-      return { isStale: () => state.termsLed > termsLed || io.now() > staleMs };
+      const { termsLed } = state;
+      const isOld = staleAfterTimeout(state);
+      return { isStale: () => state.termsLed > termsLed || isOld() };
     }
     case "sync": {
       if (message.segments.length === 0) return undefined;
@@ -298,10 +298,16 @@ function bulkOf(state: State, message: Outgoing, to: NodeId): Bulk | undefined {
       return { isStale: () => state.answersTo.get(to) !== answers };
     }
     case "relay":
-      return { isStale: () => false };
+      // Commands that still wait are relayed again by then.
+      return { isStale: staleAfterTimeout(state) };
     default:
       return undefined;
   }
+}
+
+function staleAfterTimeout({ io, config }: State): Bulk["isStale"] {
+  const staleMs = io.now() + config.electionTimeoutMs;
+  return () => io.now() > staleMs;
 }
 
 /** Sends each holder its part of an AE's frame, and returns the holders. */

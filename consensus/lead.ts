@@ -120,16 +120,22 @@ export function propose(state: State): Effect[] {
   return effects;
 }
 
-/** Sends an empty AE at the end of the log: to all after a pause, and otherwise to those who get no entries. */
+/**
+ * Sends an empty AE at the end of the log: after a pause, and regularly to the followers that get no entries. Theirs has the proof, so
+ * it overtakes the entries that they fetch. Otherwise their complaints would pause, and they would get new batches again.
+ */
 export function heartbeatIfDue(state: State): Effect[] {
   const { role, config, tick, tail } = state;
   if (role.kind !== "leader") return [];
-  const isQuiet = tick - role.sentTick >= config.heartbeatTicks;
-  const without = isQuiet || tick - role.remindedTick >= config.heartbeatTicks ? behind(state, role) : [];
-  if (!isQuiet && without.length === 0) return [];
-  if (isQuiet) role.sentTick = tick;
+  const effects: Effect[] = [];
+  if (tick - role.sentTick >= config.heartbeatTicks) {
+    role.sentTick = tick;
+    effects.push(sendAppend(state, inStep(state, role), lastIndex(tail), lastHash(tail), undefined, undefined));
+  }
+  const without = tick - role.remindedTick >= config.heartbeatTicks ? behind(state, role) : [];
+  if (without.length === 0) return effects;
   role.remindedTick = tick;
-  return [sendAppend(state, isQuiet ? "others" : without, lastIndex(tail), lastHash(tail), undefined, undefined)];
+  return [...effects, sendAppend(state, without, lastIndex(tail), lastHash(tail), undefined, role.proof)];
 }
 
 /**

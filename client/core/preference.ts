@@ -16,6 +16,8 @@ export type Preference = {
   readonly connected: Set<NodeId>;
   /** The leader that each validator has named last. */
   readonly named: Map<NodeId, NodeId | undefined>;
+  /** The turns begin at this id. It differs among clients, which would otherwise all fill one validator's link at their start. */
+  readonly first: number;
   leader: NodeId | undefined;
   chosen: NodeId | undefined;
   /** When the chosen validator's turn ends, unless it leads. */
@@ -40,9 +42,9 @@ const avoidedForMax = 1_000_000;
 /** Long next to a command, and short next to the time after which a slow validator would count as silent. */
 export const turnMs = 1000;
 
-export function createPreference(dialed: number, needed: number): Preference {
+export function createPreference(dialed: number, needed: number, client = 0): Preference {
   const nobody = { leader: undefined, chosen: undefined, turnEnd: undefined, begun: false };
-  return { dialed, needed, connected: new Set(), named: new Map(), silent: new Map(), ...nobody };
+  return { dialed, needed, first: client % dialed, connected: new Set(), named: new Map(), silent: new Map(), ...nobody };
 }
 
 export function addConnected(preference: Preference, node: NodeId): void {
@@ -116,7 +118,7 @@ export function chosenNode(preference: Preference): NodeId | undefined {
 
 /** The next id after the chosen one, in a circle. Avoided validators come last. */
 function chooseNext(preference: Preference): void {
-  const { connected, chosen = -1 } = preference;
+  const { connected, first, chosen = first - 1 } = preference;
   const rank = (node: NodeId): number => 2 * Number(isAvoided(preference, node)) + Number(node <= chosen);
   [preference.chosen] = [...connected].sort((a, b) => rank(a) - rank(b) || a - b);
   preference.turnEnd = undefined;

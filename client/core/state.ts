@@ -105,7 +105,7 @@ export function createState(config: Config): State {
   const members = { ...config, validators };
   const pending = createPending(limits);
   const retry = createRetry(limits);
-  const preference = createPreference(config.dialed, faultyMax(validators.size) + 1);
+  const preference = createPreference(config.dialed, faultyMax(validators.size) + 1, config.client);
   const matching = createMatching(members, pending, preference.named);
   const { connected } = preference;
   const signing = key && {

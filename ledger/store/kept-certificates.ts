@@ -15,7 +15,8 @@ export const certificateTable = `CREATE TABLE certificate (
 
 /** Largest gap between two kept certificates, in entries and in bytes of commands, unless there was none in between. */
 export const entriesApartMax = 1024;
-const bytesApartMax: number = 1024 * 1024;
+/** An answer ends in a certificate, and has to be small on a narrow link (consensus/answers.ts). */
+const bytesApartMax: number = 256 * 1024;
 
 export type KeptCertificates = {
   /**
