@@ -18,6 +18,7 @@ import { enterNext } from "../consensus/next-core.ts";
 import { heldCounterOf, isGathering, workBoundOf } from "../consensus/pacing/batching.ts";
 import { declareWork, restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import { tickMsOf } from "../consensus/pacing/round-work.ts";
+import { unrelayedClients } from "../consensus/relay.ts";
 import { partsWaitTicks, readersOfParts } from "../consensus/parts.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
@@ -205,7 +206,7 @@ function reportTerm(state: State): readonly Post[] {
   state.reported = { term, leader };
   return [
     { to: "receiver", mail: { kind: "term", term, leader } },
-    { to: "sender", mail: { kind: "leader", leader } },
+    { to: "sender", mail: { kind: "leader", leader, clients: unrelayedClients(state.core) } },
   ];
 }
 

@@ -62,8 +62,8 @@ export type Mail =
   | { readonly kind: "pass"; readonly to: readonly NodeId[]; readonly frame: Uint8Array; readonly waitMs: number }
   /** From receiver: which answers a client wants. */
   | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode; readonly isShort?: true }
-  /** From consensus: the leader that this node follows or is. */
-  | { readonly kind: "leader"; readonly leader: NodeId | undefined }
+  /** From consensus: the leader that this node follows or is, and the clients that should send it their commands themselves. */
+  | { readonly kind: "leader"; readonly leader: NodeId | undefined; readonly clients: readonly ClientId[] }
   | ({ readonly kind: "results" } & Answers)
   /** From applier: it sends further large repeated results only when this mail is answered. */
   | { readonly kind: "repeatsEnd" }
@@ -156,7 +156,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "leader":
       if (state.leader === state.config.self) state.termsLed++;
       state.leader = mail.leader;
-      return [];
+      return nameLeader(state, mail.clients);
     case "results":
       return answer(state, mail);
     case "repeatsEnd":
@@ -202,6 +202,12 @@ function passPart({ io, partsPausedUntil, counters }: State, node: NodeId, frame
 }
 
 type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };
+
+/** An answer without results still has the trailer, which names the leader. */
+function nameLeader(state: State, clients: readonly ClientId[]): Post[] {
+  if (clients.length === 0) return [];
+  return answer(state, { clients, ends: clients.map(() => 0), results: new Uint8Array(), tags: [] });
+}
 
 /** Signs answers: together for the clients that read paths, and one by one for the others. */
 function answer(state: State, { clients, ends, results, tags }: Answers): Post[] {

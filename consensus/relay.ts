@@ -6,7 +6,7 @@
  * test/sim/hand-overs.test.ts
  */
 import { gather, type Row } from "../wire/entries.ts";
-import type { NodeId } from "../wire/types.ts";
+import type { ClientId, NodeId } from "../wire/types.ts";
 import {
   bytesOf,
   followsUncommitted,
@@ -16,7 +16,7 @@ import {
   waitingOfClient,
 } from "./pacing/command-pool.ts";
 import { windowBytes } from "./pacing/link-window.ts";
-import { waitingLines } from "./pacing/turns.ts";
+import { type Line, waitingLines } from "./pacing/turns.ts";
 import type { Effect } from "./protocol.ts";
 import type { State } from "./state.ts";
 
@@ -72,6 +72,19 @@ function nextRun(state: State, client: number, longestWaiting: Waiting | undefin
     run.push(waiting);
   }
   return run;
+}
+
+/**
+ * The clients whose commands have found no room in the relays to a new leader. Without an answer they would never hear of that leader,
+ * and relaying one large command after the other takes so long that the followers would replace it.
+ */
+export function unrelayedClients({ pool, role }: State): ClientId[] {
+  if (role.kind !== "follower" || role.leader === undefined) return [];
+  const isLeftBehind = ({ client }: Line<Waiting>): boolean => {
+    const [oldest] = waitingOfClient(pool, client);
+    return oldest?.isFromClient === true && oldest.relayedTick === undefined && !followsUncommitted(pool, oldest);
+  };
+  return waitingLines(pool.turns).filter(isLeftBehind).map(({ client }) => client as ClientId);
 }
 
 function relayTo({ config }: State, to: NodeId, runs: readonly (readonly Row[])[]): Effect[] {

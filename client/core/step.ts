@@ -187,7 +187,10 @@ function followLeader(state: State, leader: NodeId, now: number): void {
   const before = preference.leader;
   if (leader !== before) askSpareAgain(state, "missing", now);
   considerLeader(preference, leader);
-  if (preference.leader !== before) shortenPause(spare, now);
+  if (preference.leader === before) return;
+  shortenPause(spare, now);
+  // Followers relay large commands only slowly.
+  if (preference.chosen === leader) sendUpTo(state.pump, [leader], state.retry.shownUpTo);
 }
 
 /** Counts only the answers of the newest configuration's nodes from now on. */
