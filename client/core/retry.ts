@@ -205,9 +205,10 @@ export function isChosenLate(retry: Retry, request: RequestId): boolean {
 export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   const [first] = pending.requests;
   if (first === undefined) return { requests: [], silent: false };
-  const [oldest, { firstSentAt }] = first;
+  const [oldest, { firstSentAt, command }] = first;
   // Large commands are shown one at a time, so on a full link no agreement ends the silence, although no request waits for that long.
-  const silent = retry.round.length === 0 && now - Math.max(retry.quietSince, firstSentAt) >= silenceMs(retry);
+  const quietMs = now - Math.max(retry.quietSince, firstSentAt);
+  const silent = retry.round.length === 0 && quietMs >= silenceMs(retry, command.length);
   if (silent || retry.isRoundDue) {
     retry.roundKind = nextRoundKind(retry, oldest);
     retry.round = retry.roundKind === "probe" ? [oldest] : [...pending.requests.keys()];
@@ -234,9 +235,13 @@ export function needsCopies({ requests }: Pending, id: RequestId): boolean {
   return request !== undefined && (request.command.length <= smallBytesMax || request.repeats > 1);
 }
 
-/** After slow answers a silence has to last longer, up to three times: repeats would slow an overloaded cluster further. */
-function silenceMs({ limits, silentRounds, answerMs }: Retry): number {
-  return Math.max(delayMs(limits, silentRounds), Math.min(3 * answerMs, 3 * limits.minMs, limits.maxMs));
+/**
+ * After slow answers, and for a large command, a silence has to last longer, up to three times: repeats would slow an overloaded cluster
+ * further. The copies of many clients can fill all links, so that no vote gets through.
+ */
+function silenceMs({ limits, silentRounds, answerMs }: Retry, commandBytes: number): number {
+  const expectedMs = Math.max(answerMs, (limits.minMs * commandBytes) / shownBytesMax);
+  return Math.max(delayMs(limits, silentRounds), Math.min(3 * expectedMs, 3 * limits.minMs, limits.maxMs));
 }
 
 function nextRoundKind(retry: Retry, oldest: RequestId): RoundKind {

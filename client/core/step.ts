@@ -189,8 +189,12 @@ function followLeader(state: State, leader: NodeId, now: number): void {
   considerLeader(preference, leader);
   if (preference.leader === before) return;
   shortenPause(spare, now);
-  // Followers relay large commands only slowly.
-  if (preference.chosen === leader) sendUpTo(state.pump, [leader], state.retry.shownUpTo);
+  // Followers relay large commands only slowly. The later ones follow at the next agreement, so many clients do not send all at once.
+  sendToLeader(state, state.retry.shownUpTo);
+}
+
+function sendToLeader({ preference: { chosen, leader }, pump }: State, upTo: number): void {
+  if (chosen !== undefined && chosen === leader) sendUpTo(pump, [leader], upTo);
 }
 
 /** Counts only the answers of the newest configuration's nodes from now on. */
@@ -223,6 +227,7 @@ function settle(state: State, agreements: readonly Agreement[], now: number): vo
     spareOthers(state, first, now);
   for (const agreement of agreements) settleRequest(pump, agreement, now);
   if (pump.queue.size === 0) rotate(preference, now);
+  sendToLeader(state, pump.newestSent);
   resumePump(pump, now);
 }
 

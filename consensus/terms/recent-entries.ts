@@ -3,7 +3,7 @@ import type { ClientId, LogIndex } from "../../wire/types.ts";
 import type { State } from "../state.ts";
 
 /** So many bytes on the links, or microseconds of the applier, count as one entry. */
-const entryBytes = 1000;
+const entryBytes = 250;
 const entryMicros = 1000;
 
 /** To be called at each commit. */
