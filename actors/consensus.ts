@@ -18,9 +18,9 @@ import { enterNext } from "../consensus/next-core.ts";
 import { heldCounterOf, isGathering, workBoundOf } from "../consensus/pacing/batching.ts";
 import { declareWork, restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import { tickMsOf } from "../consensus/pacing/round-work.ts";
-import { unrelayedClients } from "../consensus/relay.ts";
 import { partsWaitTicks, readersOfParts } from "../consensus/parts.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
+import { unrelayedClients } from "../consensus/relay.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
 import { type Forgotten, forgottenIn } from "../consensus/rolled-back.ts";
 import {

@@ -84,7 +84,9 @@ export function unrelayedClients({ pool, role }: State): ClientId[] {
     const [oldest] = waitingOfClient(pool, client);
     return oldest?.isFromClient === true && oldest.relayedTick === undefined && !followsUncommitted(pool, oldest);
   };
-  return waitingLines(pool.turns).filter(isLeftBehind).map(({ client }) => client as ClientId);
+  return waitingLines(pool.turns)
+    .filter(isLeftBehind)
+    .map(({ client }) => client as ClientId);
 }
 
 function relayTo({ config }: State, to: NodeId, runs: readonly (readonly Row[])[]): Effect[] {

@@ -44,7 +44,15 @@ export const turnMs = 1000;
 
 export function createPreference(dialed: number, needed: number, client = 0): Preference {
   const nobody = { leader: undefined, chosen: undefined, turnEnd: undefined, begun: false };
-  return { dialed, needed, first: client % dialed, connected: new Set(), named: new Map(), silent: new Map(), ...nobody };
+  return {
+    dialed,
+    needed,
+    first: client % dialed,
+    connected: new Set(),
+    named: new Map(),
+    silent: new Map(),
+    ...nobody,
+  };
 }
 
 export function addConnected(preference: Preference, node: NodeId): void {
