@@ -3,7 +3,7 @@ import type { NodeId } from "../../wire/types.ts";
 import { answerBytesMin } from "../answers.ts";
 import { patienceTicks } from "../pacing/round-time.ts";
 import { tickMsOf } from "../pacing/round-work.ts";
-import type { State } from "../state.ts";
+import { nothingMore, type State } from "../state.ts";
 import { lastIndex } from "../tail.ts";
 import { narrowMsPerByte } from "./limits.ts";
 
@@ -35,9 +35,10 @@ export function hearsNoLeader({ role, sync, tick, restartedTick, config }: State
   return tick - (role.kind === "leader" ? restartedTick : sync.leaderTick) >= config.electionTimeoutTicksMax;
 }
 
-/** True if this node follows a leader whose AEs reach it. */
-export function hearsLeader(state: State): boolean {
-  return state.role.kind === "follower" && state.role.leader !== undefined && !hearsNoLeader(state);
+/** True if a leader's AEs reach this node, and it accepts them. One that abstains has to fetch all entries. */
+export function getsAppends(state: State): boolean {
+  const { role, acknowledged } = state;
+  return role.kind === "follower" && role.leader !== undefined && acknowledged !== nothingMore && !hearsNoLeader(state);
 }
 
 /**
@@ -45,7 +46,7 @@ export function hearsLeader(state: State): boolean {
  * and fetching them as well would make the queue longer, and so cause the next request.
  */
 export function awaitsLeader(state: State, waitedTicks: number): boolean {
-  return state.sync.fetchFailures === 0 && !hearsNoLeader(state) && waitedTicks < state.config.electionTimeoutTicksMin;
+  return state.sync.fetchFailures === 0 && getsAppends(state) && waitedTicks < state.config.electionTimeoutTicksMin;
 }
 
 /**

@@ -19,7 +19,7 @@ import { enterTerm, raiseLock } from "../terms/election.ts";
 import { exchangesCertificates } from "../votes.ts";
 import { lockSoughtFrom } from "./fetch-lock.ts";
 import { collect } from "./gather.ts";
-import { awaitsLeader, hearsLeader, hearsNoLeader, knownIndex, mayAsk, timeAnswer, underWayTicks } from "./pauses.ts";
+import { awaitsLeader, getsAppends, hearsNoLeader, knownIndex, mayAsk, timeAnswer, underWayTicks } from "./pauses.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -150,7 +150,7 @@ function askEarly(state: State, node: NodeId): Effect[] {
 /** True if entries above `index` are known to exist, and will not come by themselves as the leader's AEs. */
 function lacksMore(state: State, index: LogIndex): boolean {
   const { role, sync } = state;
-  if (!hearsLeader(state) || role.kind !== "follower") return knownIndex(state) > index;
+  if (!getsAppends(state) || role.kind !== "follower") return knownIndex(state) > index;
   return (role.early[0]?.header.prevIndex ?? sync.aheadIndex) > index;
 }
 
@@ -231,7 +231,7 @@ function adoptCommitted(state: State, certificate: Certificate, fresh: readonly 
     if (arrivedUpTo >= askedFrom) effects.push(...askEarly(state, askedNode));
   }
   // The leader's AEs continue from here. Under load some are always on their way, so this node would never stop fetching them again.
-  else if (hearsLeader(state) && !lacksMore(state, lastIndex(state.tail))) state.sync.fetchFailures = 0;
+  else if (getsAppends(state) && !lacksMore(state, lastIndex(state.tail))) state.sync.fetchFailures = 0;
   // More entries are known to be committed: ask for the next ones at once.
   else if (state.pendingCommit !== undefined) effects.push(...fetch(state, state.pendingCommit));
   else if (state.sync.aheadIndex > lastIndex(state.tail)) effects.push(...askOneOf(state, state.validators));

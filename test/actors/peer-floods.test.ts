@@ -156,14 +156,14 @@ test("a paused peer's new connection is paused too", (t) => {
   t.deepEqual(bench.holds, [`${liarsConnection} held`, "77 held"]);
 });
 
-test("a node keeps only its newest two greeted connections", (t) => {
+test("a node keeps only its newest four greeted connections", (t) => {
   const bench = receiverBench();
   const greeting = frameOf(greetingOf(liar, 0 as NodeId));
-  for (const connection of [1, 2, 3]) bench.frame("peer", greeting, connection);
+  for (const connection of [1, 2, 3, 4, 5]) bench.frame("peer", greeting, connection);
   t.deepEqual(bench.closes, ["1: newer connections of the same node"]);
-  for (const connection of [4, 5, 6]) bench.frame("peer", voteAt(connection), connection);
+  for (const connection of [6, 7, 8]) bench.frame("peer", voteAt(connection), connection);
   t.is(bench.closes.length, 1, "others may show a node's votes, and must not push it out");
-  t.deepEqual([...peerOf(bench, 3).connections], [2, 3]);
+  t.deepEqual([...peerOf(bench, 3).connections], [2, 3, 4, 5]);
 });
 
 test("a peer gets the cost of entries back when they are committed, and that of votes when they form a certificate", (t) => {

@@ -40,6 +40,7 @@ function senderBench(): Bench {
     {
       sign: (message) => engine.sign(message, seedOfNode(self)),
       transmit: (to, frame) => sent.push({ to, frame }),
+      now: () => 0,
     },
   );
   return { state, sent, send: (message) => receive(state, { kind: "send", message }) };
@@ -77,7 +78,7 @@ test("standbys cost a leader nothing: no message to everyone goes to them", (t) 
   const sent: NodeId[] = [];
   const standby = { id: 9, name: "node9", publicKey: new Uint8Array(32).fill(9), peers: "", clients: "" };
   const configuration = { ...inForce.configuration, standbys: [standby] };
-  const io = { sign: () => new Uint8Array(64), transmit: (to: NodeId) => void sent.push(to) };
+  const io = { sign: () => new Uint8Array(64), transmit: (to: NodeId) => void sent.push(to), now: () => 0 };
   const state = start({ cluster, self, inForce: { ...inForce, configuration }, hash: sha256 }, io);
   for (const to of ["everyone", "others"] as const)
     receive(state, { kind: "send", message: bodyMessage(timeout(5), to) });
@@ -249,7 +250,7 @@ test("results are signed with their trailer, and go to the receiver, which has t
     return body.value;
   };
   for (const leader of [undefined, self, 258 as NodeId]) {
-    receive(bench.state, { kind: "leader", leader });
+    receive(bench.state, { kind: "leader", leader, clients: [] });
     const named = leader === undefined ? 0 : leader + 1;
     const outcome = Uint8Array.of(0, 0, named >> 8, named & 255, 1, 2, 3, 4, 5, 6, ...Array(6).fill(255));
     const rows = [...results, { request: 0, index: 0, outcome }];

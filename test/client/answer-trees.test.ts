@@ -30,7 +30,7 @@ function answersTo(clients, readPaths = clients, { mode = "paths", leads = false
   const inForce = { origin: { hash: cluster }, configuration: { validators: [{ id: 0 }] } };
   const sender = start({ cluster, self: 0, inForce, hash: sha256 }, { sign, transmit: () => undefined });
   for (const client of readPaths) receive(sender, { kind: "answerMode", client, mode });
-  receive(sender, { kind: "leader", leader: leads ? 0 : 1 });
+  receive(sender, { kind: "leader", leader: leads ? 0 : 1, clients: [] });
   const results = new Uint8Array(1000);
   const ends = [];
   for (const client of clients) ends.push(putResult(results, ends.at(-1) ?? 0, 1, 9, Uint8Array.of(1, client)));

@@ -96,7 +96,8 @@ const limits = {
   connectionsMax: 16,
 };
 
-export const testClient = 7 as ClientId;
+/** A multiple of the usual numbers of validators, so that this client begins with validator 0. */
+export const testClient = 12 as ClientId;
 
 /** With these, no slow machine makes a client repeat a command, ask for its numbers again, or drop a connection. */
 export const patientLimits: Limits = {

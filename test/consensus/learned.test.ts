@@ -8,6 +8,8 @@ import { certificate, chainAfter, commands, config, following, genesis, messages
 function ticksUntilSync(isFar) {
   const state = following(1, 1);
   step(state, { kind: "committed", certificate: certificate(1, 1000, genesis) });
+  // As after a heartbeat at that index.
+  state.sync.aheadIndex = 1000;
   const entries = commands([1], 1);
   const segments = [chainEntries(state, 0, genesis, entries)];
   let effects = step(state, {

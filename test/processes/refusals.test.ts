@@ -91,7 +91,7 @@ test("shared processes need less memory, and more open files each", (t) => {
   t.regex(memoryWarning(64, { ...laptop, memoryBytes: 2 ** 30 }, 2) ?? "", /under load/);
   t.regex(
     flawOfCapacity(64, { ...laptop, openFiles: 4096 }, 2) ?? "",
-    /32 of 64 nodes in one process .*; use more --processes \(at least 3\), or raise the hard limit/,
+    /32 of 64 nodes in one process .*; use more --processes \(at least 5\), or raise the hard limit/,
   );
 });
 
