@@ -135,7 +135,7 @@ export function createStage(run: Run): Stage {
     tell: operator.tell,
     onlyRemovedKnow: () => marks.count("only removed nodes have the newest change when faults end"),
   });
-  const ofFloods = isFlood(options) ? floodInvariants(links) : [];
+  const ofFloods = isFlood(options) ? floodInvariants(links, schedule.now) : [];
   const invariants: readonly Invariant[] = [
     ...allInvariants(),
     ...ofFloods,

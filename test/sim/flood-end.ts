@@ -35,20 +35,17 @@ export function killNodes({ options, nodes, links, schedule, choose, tell }: Aro
   return survivors;
 }
 
-/**
- * The time within which the survivors have to commit a new entry. The present term may fail, and one more for each dead node and for the
- * slow one. Each survivor also needs the entries that it has not committed, and a new command. These cross an uplink and its downlink,
- * where their connection gets at least an equal share.
- */
-export function recoveryMsMax({ options, links }: Around, survivors: readonly SimNode[]): number {
+/** The time for elections after the deaths. The present term may fail, and one more for each dead node and for the slow one. */
+export function electionsMsMax({ options, links }: Around): number {
   const terms = 1 + faultyMax(options.nodes) + (links.slowSlot === undefined ? 0 : 1);
-  const fetchMs = ({ slot, disk }: SimNode): number => {
-    const first = (disk.commitIndex() + 1) as LogIndex;
-    const lacking = survivors.map((source) =>
-      bytesOf(partsBetween(source.disk.segments(), first, source.disk.lastIndex() as LogIndex)),
-    );
-    const bytes = Math.max(...lacking) + options.commandBytes;
-    return sharedMs(options, options.linkBitsPerSecond, bytes) + sharedMs(options, links.rates[slot]?.down ?? 0, bytes);
-  };
-  return Math.ceil(terms * options.electionTicksMax * options.tickMs + Math.max(...survivors.map(fetchMs)));
+  return terms * options.electionTicksMax * options.tickMs;
+}
+
+/** Each survivor needs the entries that it has not committed, and a new command. These cross an uplink and a downlink. */
+export function transferMsMax({ options }: Around, survivors: readonly SimNode[]): number {
+  const first = (Math.min(...survivors.map(({ disk }) => disk.commitIndex())) + 1) as LogIndex;
+  const lacking = survivors.map(({ disk }) =>
+    bytesOf(partsBetween(disk.segments(), first, disk.lastIndex() as LogIndex)),
+  );
+  return Math.ceil(2 * sharedMs(options, options.linkBitsPerSecond, Math.max(...lacking) + options.commandBytes));
 }

@@ -284,7 +284,7 @@ function drawFlood(choose: Random): Options {
     floodOpen: Math.ceil(choose.between(16, 64) / clients),
     commandBytes: choose.pick([60_000, choose.between(10_000, 60_000)]),
     faultMs: choose.between(4_000, 9_000),
-    linkBitsPerSecond: choose.between(4e6, 12e6),
+    linkBitsPerSecond: choose.between(4e6, 16e6),
     slowLink: choose.pick(["none", "up", "down"] as const),
     slowness: choose.between(4, 20),
     distanceMs: choose.pick([0.5, 10]),
