@@ -12,6 +12,7 @@ import {
   startSilence,
 } from "../../client/core/retry.ts";
 import type { LogIndex, RequestId } from "../../wire/types.ts";
+import { repeatCases } from "./repeat-cases.ts";
 
 const limits = { minMs: 2000, maxMs: 15_000, lateMs: 250, chunkRequestsMax: 3, chunkBytesMax: 1000 };
 const id = (value: number) => value as RequestId;
@@ -239,3 +240,5 @@ test("a command is late by its age alone, however slow earlier answers were", (t
   };
   t.deepEqual([10, 300, 60_000].map(lateAfter), [250, 250, 250]);
 });
+
+for (const [title, run] of Object.entries(repeatCases)) test(title, (t) => t.notThrows(run));

@@ -64,6 +64,7 @@ export function renderTable(results: Results): string {
     "[two-faced.ts](../sim/two-faced.ts), which also forge pings. A real store has to notice the last two mutants, since",
     "the simulator has disks of its own. Those of spare validators and of the choice of the leader need a [busy cluster](busy-run.ts).",
     "Most mutants of pings and broken links only make a cluster slower, so they have [fixed runs](links-run.ts) and scenarios.",
+    "Those of full links need a [flood](../sim/README.md#narrow-links-and-floods), or the [cases of single rules](parts-run.ts).",
     "",
     "| mutant | what is broken | file | liars | invariant that noticed |",
     "|---|---|---|---|---|",

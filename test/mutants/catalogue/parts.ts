@@ -128,7 +128,7 @@ export const partMutants: readonly Mutant[] = [
     name: "cuts-small-batches",
     breaks: "a lone command travels in parts",
     file: "consensus/parts.ts",
-    find: " && holders.length * (bytes - partBytes) >= (config.savedBytesMin ?? savedBytesMin)",
+    find: " && savedBytes(state, holders, bytes) >= savedMin",
     replace: "",
     ...fixed,
   },

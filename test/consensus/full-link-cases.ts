@@ -1,0 +1,175 @@
+/** The core's rules for full links, as plain functions that throw: parts.test.ts runs them, and so do the mutants. */
+import assert from "node:assert/strict";
+import { removeBatch } from "../../consensus/pacing/command-pool.ts";
+import type { Effect, Event } from "../../consensus/protocol.ts";
+import type { State } from "../../consensus/state.ts";
+import { step } from "../../consensus/step.ts";
+import { lastHash, lastIndex } from "../../consensus/tail.ts";
+import type { Entries } from "../../wire/entries.ts";
+import { batchBytesMax } from "../../wire/limits.ts";
+import type { Certificate, LogIndex, NodeId } from "../../wire/types.ts";
+import {
+  append,
+  certificate,
+  chainAfter,
+  commands,
+  following,
+  genesis,
+  greetAll,
+  leading,
+  messages,
+  ticks,
+} from "./bench.ts";
+
+const largeBytes = 60_000;
+
+function large(entries: Entries): Entries {
+  const starts = entries.starts.map((_, row) => row * largeBytes);
+  const ends = starts.map((start) => start + largeBytes);
+  return { ...entries, starts, ends, data: new Uint8Array(entries.count * largeBytes) };
+}
+
+/** The leader commits a large batch, whose two rounds take so many ticks. Returns true if the batch went in parts. */
+function commitLarge(state: State, firstTicks: number, secondTicks: number): boolean {
+  const effects = step(state, { kind: "commands", entries: large(commands([lastIndex(state.tail) + 1])) });
+  const certified = certificate(state.term, lastIndex(state.tail), lastHash(state.tail));
+  ticks(state, firstTicks);
+  step(state, { kind: "replicated", certificate: certified });
+  ticks(state, secondTicks);
+  step(state, { kind: "committed", certificate: certified });
+  return effects.some((effect) => effect.kind === "send" && "holders" in effect.message && effect.message.holders);
+}
+
+/** How a new leader's batches travel, if their first rounds take so many ticks. */
+function routesAfter(firstTicks: readonly number[], secondTicks = 0): string {
+  const state = greetAll(leading({ batchBytesMax, tickMs: 10 }));
+  return firstTicks.map((count) => (commitLarge(state, count, secondTicks) ? "parts" : "whole")).join(" ");
+}
+
+/** Node 1 leads term 1, and its entry at each index has that number. */
+function requestsUpTo(index: number): Entries {
+  return commands(
+    Array.from({ length: index }, (_, at) => at + 1),
+    1,
+  );
+}
+
+function commitAt(state: State, index: number): Certificate {
+  return certificate(1, index, chainAfter(state, 0, genesis, requestsUpTo(index)));
+}
+
+function appendAt(state: State, index: number): Event {
+  return append(state, 1, 1, [index], { prevIndex: index - 1, prevHash: commitAt(state, index - 1).hash });
+}
+
+/** A follower whose commit certificates have overtaken all entries. */
+function overtaken(...indexes: number[]): State {
+  const state = greetAll(following(1, 1));
+  for (const index of indexes) step(state, { kind: "committed", certificate: commitAt(state, index) });
+  return state;
+}
+
+function askedIn(effects: readonly Effect[]): NodeId[] {
+  return messages(effects)
+    .filter((text) => text.startsWith("SYNC?"))
+    .map((text) => Number(text.split(" to ")[1]) as NodeId);
+}
+
+/** Ticks until the next SYNC request, and returns its receiver. */
+function nextAsked(state: State): NodeId {
+  for (let tick = 0; tick < 1000; tick++) {
+    const [node] = askedIn(ticks(state, 1));
+    if (node !== undefined) return node;
+  }
+  throw new Error("no peer is asked");
+}
+
+/** A follower that has asked for entries 1 and 2, and holds the leader's AE of entry 3. Entry 4 is committed too. */
+function fetchingGap(): { state: State; node: NodeId } {
+  const state = overtaken(4);
+  const node = nextAsked(state);
+  step(state, appendAt(state, 3));
+  return { state, node };
+}
+
+export const fullLinkCases: Readonly<Record<string, () => void>> = {
+  "large batches go whole while their first round is quick": () => {
+    assert.equal(routesAfter([1, 1, 1, 1, 1]), "whole whole whole whole whole");
+  },
+  "large batches go whole if both rounds are slow, as over a long distance": () => {
+    assert.equal(routesAfter([10, 10, 10, 10, 10], 5), "whole whole whole whole whole");
+  },
+  "parts begin after three slow first rounds, and end after as many quick ones": () => {
+    assert.equal(routesAfter([20, 20, 20, 1, 1, 1, 1]), "whole whole whole parts parts parts whole");
+  },
+  "of many clients' large commands, a follower relays only the one that has waited longest": () => {
+    const state = following(1, 1);
+    const effects = [1, 2, 3, 4].flatMap((client) => [
+      ...step(state, { kind: "commands", entries: large(commands([1], 0, client)) }),
+      ...ticks(state, 1),
+    ]);
+    const relaysToLeader = messages(effects).filter((text) => text.startsWith("RELAY"));
+    assert.deepEqual(relaysToLeader, ["RELAY(1) to 1"]);
+  },
+  "a client's turn has room for only one of the largest commands": () => {
+    const state = following(1, 1);
+    for (const client of [1, 2]) step(state, { kind: "commands", entries: large(commands([1, 2], 0, client)) });
+    const unlimited = Number.POSITIVE_INFINITY;
+    const { rows } = removeBatch(state.pool, {
+      countMax: 4,
+      bytesMax: unlimited,
+      workMax: unlimited,
+      isLast: () => false,
+    });
+    assert.equal(rows.map(({ entries, row }) => entries.clients[row]).join(), "1,2,1,2");
+  },
+  "each 1000 committed bytes make a cluster as busy as one entry": () => {
+    const state = following(1, 1);
+    const event = appendAt(state, 1);
+    assert(event.kind === "appendEntries" && state.role.kind === "follower");
+    step(state, { ...event, entries: large(event.entries) });
+    step(state, { kind: "committed", certificate: commitAt(state, 1) });
+    assert.equal(state.role.suspicion.recentEntries, largeBytes / 1000);
+  },
+  "a follower commits each batch as it comes, if its certificate has overtaken it": () => {
+    const state = overtaken(1, 2, 3);
+    for (const index of [1, 2, 3]) {
+      step(state, appendAt(state, index));
+      assert.equal(state.tail.base, index);
+    }
+  },
+  "a follower that hears its leader fetches committed entries only after an election timeout": () => {
+    const state = overtaken(1);
+    assert.deepEqual(askedIn(ticks(state, state.config.electionTimeoutTicksMin - 1)), []);
+    assert.equal(askedIn(ticks(state, 1)).length, 1);
+  },
+  "a follower does not ask ahead for entries that the leader's AEs bring": () => {
+    for (const [index, requests] of [
+      [1, 1],
+      [2, 0],
+    ] as const) {
+      const { state, node } = fetchingGap();
+      assert.equal(askedIn(step(state, { kind: "answerArriving", node, index: index as LogIndex })).length, requests);
+    }
+  },
+  "a follower stops fetching once the leader's AEs continue its log": () => {
+    const { state, node } = fetchingGap();
+    const end = { $case: "commit", value: commitAt(state, 2) } as const;
+    const header = { node, prevIndex: 0 as LogIndex, prevHash: genesis, end };
+    assert.deepEqual(askedIn(step(state, { kind: "syncResponse", header, entries: requestsUpTo(2) })), []);
+    assert.deepEqual([state.tail.base, lastIndex(state.tail)], [2, 3]);
+  },
+  "a slow answer is timed although the next peer has been asked": () => {
+    const state = overtaken(1);
+    const node = nextAsked(state);
+    const askedTick = state.tick;
+    assert.notEqual(nextAsked(state), node);
+    step(state, { kind: "answerArriving", node, index: 1 as LogIndex });
+    assert.equal(state.sync.answerTicks, Math.ceil((state.tick - askedTick) / 2));
+  },
+  "a peer whose connection has closed is not asked for entries": () => {
+    const state = overtaken(1);
+    step(state, { kind: "disconnected", node: 2 as NodeId });
+    assert.deepEqual(new Set([1, 2, 3].map(() => nextAsked(state))), new Set([1, 3]));
+  },
+};
