@@ -9,6 +9,7 @@ import { cluster, inForce } from "../wire/cluster.ts";
 
 const self = 1 as NodeId;
 const waitMs = 300;
+const electionTimeoutMs = 1000;
 
 type Bench = { nowMs: number; readonly send: (mail: Mail) => (Bulk | undefined)[] };
 
@@ -16,7 +17,7 @@ type Bench = { nowMs: number; readonly send: (mail: Mail) => (Bulk | undefined)[
 function senderBench(): Bench {
   const queued: (Bulk | undefined)[] = [];
   const state = start(
-    { cluster, self, inForce, hash: sha256 },
+    { cluster, self, inForce, hash: sha256, electionTimeoutMs },
     { sign: () => new Uint8Array(64), transmit: (_, __, bulk) => void queued.push(bulk), now: () => bench.nowMs },
   );
   const bench: Bench = {
@@ -58,15 +59,24 @@ export const bulkCases: Readonly<Record<string, () => void>> = {
   },
   "a leader's AEs and its own parts become stale when it stops leading": () => {
     const { send } = senderBench();
-    send({ kind: "leader", leader: self });
+    send({ kind: "leader", leader: self, clients: [] });
     const holders = [0, 2] as NodeId[];
     const queued = send({
       kind: "send",
       message: { ...emptyAppend(), to: "others", entries: commands([1], 1), holders },
     });
     assert.deepEqual(staleness(queued), [false, false, false]);
-    send({ kind: "leader", leader: undefined });
+    send({ kind: "leader", leader: undefined, clients: [] });
     assert.deepEqual(staleness(queued), [true, true, true]);
+  },
+  "AEs and relays become stale after an election timeout": () => {
+    const bench = senderBench();
+    const relay: Outgoing = { kind: "relay", to: [2 as NodeId], entries: commands([1]) };
+    const queued = [emptyAppend(), relay].flatMap((message) => bench.send({ kind: "send", message }));
+    bench.nowMs = electionTimeoutMs;
+    assert.deepEqual(staleness(queued), [false, false]);
+    bench.nowMs++;
+    assert.deepEqual(staleness(queued), [true, true]);
   },
   "an answer with entries becomes stale behind a newer one to the same peer": () => {
     const { send } = senderBench();

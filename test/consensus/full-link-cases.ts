@@ -1,23 +1,31 @@
 /** The core's rules for full links, as plain functions that throw: parts.test.ts runs them, and so do the mutants. */
 import assert from "node:assert/strict";
+import { snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { reportPayload } from "../../cluster/replica/report-codec.ts";
+import { answerBytesMin } from "../../consensus/answers.ts";
+import { catchUp, createCatchUp, sessionOf } from "../../consensus/catch-up/catch-up.ts";
+import { syncMs } from "../../consensus/catch-up/limits.ts";
 import { removeBatch } from "../../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../../consensus/protocol.ts";
+import { unrelayedClients } from "../../consensus/relay.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
-import { lastHash, lastIndex } from "../../consensus/tail.ts";
+import { hashAtHand, lastHash, lastIndex } from "../../consensus/tail.ts";
 import type { Entries } from "../../wire/entries.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
-import type { Certificate, LogIndex, NodeId } from "../../wire/types.ts";
+import type { Certificate, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import {
   append,
   certificate,
   chainAfter,
   commands,
+  config,
   following,
   genesis,
   greetAll,
   leading,
   messages,
+  none,
   ticks,
 } from "./bench.ts";
 
@@ -44,6 +52,43 @@ function commitLarge(state: State, firstTicks: number, secondTicks: number): boo
 function routesAfter(firstTicks: readonly number[], secondTicks = 0): string {
   const state = greetAll(leading({ batchBytesMax, tickMs: 10 }));
   return firstTicks.map((count) => (commitLarge(state, count, secondTicks) ? "parts" : "whole")).join(" ");
+}
+
+/** A leader that has committed so many large batches, and has one more in flight. Its link window is the smallest. */
+function leaderAfter(count: number): State {
+  const state = greetAll(leading({ batchBytesMax }));
+  for (let batch = 0; batch < count; batch++) commitLarge(state, 0, 0);
+  step(state, { kind: "commands", entries: large(commands([count + 1])) });
+  state.carriedBytes = 0;
+  return state;
+}
+
+/** Node 2 tells the leader that it has, and has committed, only the first entry. */
+function complain(state: State): Effect[] {
+  const first = 1 as LogIndex;
+  const position = { lastIndex: first, lastHash: hashAtHand(state.tail, first) ?? genesis, commitIndex: first };
+  return step(state, { kind: "nack", value: { term: state.term, node: 2 as NodeId, ...position } });
+}
+
+/** The time after which a validator that makes no progress with SYNC opens a learner's session. */
+function learnerAfterMs(lackingBytes: number): number {
+  const checks = { cluster: genesis, verify: () => true, flawOfKey: () => undefined };
+  const ids = { client: 0 as ClientId, self: 0 as NodeId, peers: [1, 2, 3] as NodeId[] };
+  const state = createCatchUp({ ...ids, hash: config.hash, checks, reportMs: 1000, snapshotFormat, reportPayload });
+  const indexes = { appliedIndex: 0 as LogIndex, syncIndex: 100 };
+  const position = {
+    ...indexes,
+    committed: none.origin,
+    inForce: none,
+    hasRoom: true,
+    needsLearner: false,
+    lackingBytes,
+  };
+  for (let now = 0; now < 60_000; now += 100) {
+    catchUp(state, { kind: "tick", position }, now);
+    if (sessionOf(state) !== undefined) return now;
+  }
+  throw new Error("no session");
 }
 
 /** Node 1 leads term 1, and its entry at each index has that number. */
@@ -105,11 +150,12 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
   "of many clients' large commands, a follower relays only the one that has waited longest": () => {
     const state = following(1, 1);
     const effects = [1, 2, 3, 4].flatMap((client) => [
-      ...step(state, { kind: "commands", entries: large(commands([1], 0, client)) }),
+      ...step(state, { kind: "commands", entries: { ...large(commands([1], 0, client)), payers: [client] } }),
       ...ticks(state, 1),
     ]);
     const relaysToLeader = messages(effects).filter((text) => text.startsWith("RELAY"));
     assert.deepEqual(relaysToLeader, ["RELAY(1) to 1"]);
+    assert.deepEqual(unrelayedClients(state), [2, 3, 4]);
   },
   "a client's turn has room for only one of the largest commands": () => {
     const state = following(1, 1);
@@ -123,13 +169,13 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
     });
     assert.equal(rows.map(({ entries, row }) => entries.clients[row]).join(), "1,2,1,2");
   },
-  "each 1000 committed bytes make a cluster as busy as one entry": () => {
+  "each 250 committed bytes make a cluster as busy as one entry": () => {
     const state = following(1, 1);
     const event = appendAt(state, 1);
     assert(event.kind === "appendEntries" && state.role.kind === "follower");
     step(state, { ...event, entries: large(event.entries) });
     step(state, { kind: "committed", certificate: commitAt(state, 1) });
-    assert.equal(state.role.suspicion.recentEntries, largeBytes / 1000);
+    assert.equal(state.role.suspicion.recentEntries, largeBytes / 250);
   },
   "a follower commits each batch as it comes, if its certificate has overtaken it": () => {
     const state = overtaken(1, 2, 3);
@@ -158,6 +204,42 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
     const header = { node, prevIndex: 0 as LogIndex, prevHash: genesis, end };
     assert.deepEqual(askedIn(step(state, { kind: "syncResponse", header, entries: requestsUpTo(2) })), []);
     assert.deepEqual([state.tail.base, lastIndex(state.tail)], [2, 3]);
+  },
+  "the first pause between two requests grows with the bytes that a follower lacks": () => {
+    const [afterSmall = 0, afterLarge = 0] = [(entries: Entries) => entries, large].map((resize) => {
+      const state = overtaken(1, 20);
+      const event = appendAt(state, 1);
+      assert(event.kind === "appendEntries");
+      step(state, { ...event, entries: resize(event.entries) });
+      nextAsked(state);
+      const askedTick = state.tick;
+      nextAsked(state);
+      return state.tick - askedTick;
+    });
+    assert(afterLarge > 4 * afterSmall);
+  },
+  "a learner leaves SYNC the time that the lacking bytes take at 2 Mbit/s": () => {
+    assert.deepEqual([0, 1_000_000].map(learnerAfterMs), [syncMs, syncMs + 4000]);
+  },
+  "an answer with entries is no larger than the link window, unless that is small": () => {
+    for (const carriedBytes of [0, 2 * answerBytesMin]) {
+      const state = Object.assign(leaderAfter(2), { carriedBytes });
+      const value = { node: 2 as NodeId, fromIndex: 1 as LogIndex, want: undefined };
+      const serve = step(state, { kind: "syncRequest", value }).find((effect) => effect.kind === "serve");
+      assert.equal(serve?.bytesMax, Math.max(answerBytesMin, carriedBytes));
+    }
+  },
+  "a follower whose gap takes several answers gets no new batches, but heartbeats with the proof": () => {
+    const state = leaderAfter(12);
+    complain(state);
+    const sent = messages([
+      ...step(state, { kind: "commands", entries: commands([100]) }),
+      ...ticks(state, state.config.heartbeatTicks),
+    ]);
+    assert.deepEqual(
+      sent.filter((text) => /^AE.* to (2|others)$/.test(text)),
+      [`AE(4, ${lastIndex(state.tail)}+0, EP) to 2`],
+    );
   },
   "a slow answer is timed although the next peer has been asked": () => {
     const state = overtaken(1);

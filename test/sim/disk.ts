@@ -164,7 +164,7 @@ function keepCertificate(disk: State, commit: Certificate): void {
   const isFree = previous !== undefined && previous.index !== changes.at(-1)?.origin.index;
   const newBytes = bytesOf(slice(disk, (previous?.index ?? 0) + 1, commit.index));
   const isNear =
-    commit.index - (before?.index ?? 0) <= bounds.message.entries && disk.gapBytes + newBytes <= bounds.part.bytes / 2;
+    commit.index - (before?.index ?? 0) <= bounds.message.entries && disk.gapBytes + newBytes <= bounds.part.bytes / 8;
   if (isFree && isNear) certificates.pop();
   else disk.gapBytes = 0;
   disk.gapBytes += newBytes;

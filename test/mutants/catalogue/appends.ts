@@ -91,7 +91,7 @@ export const appendMutants: readonly Mutant[] = [
     name: "no-answer-to-nacks",
     breaks: "a leader does not help a follower that cannot follow (B05)",
     file: "consensus/lead.ts",
-    find: "  return resume(state, nack.node, from, role.proof, lacksParts ? windowBytes(state) / 2 : Number.POSITIVE_INFINITY);",
+    find: "  return resume(state, nack.node, from, role.proof, lacksParts ? windowBytes(state) / 2 : answerBytesMax(state));",
     replace: "  return [];",
   },
 ];
