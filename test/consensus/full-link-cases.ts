@@ -8,7 +8,7 @@ import { syncMs } from "../../consensus/catch-up/limits.ts";
 import { removeBatch } from "../../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../../consensus/protocol.ts";
 import { unrelayedClients } from "../../consensus/relay.ts";
-import type { State } from "../../consensus/state.ts";
+import { nothingMore, type State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { hashAtHand, lastHash, lastIndex } from "../../consensus/tail.ts";
 import type { Entries } from "../../wire/entries.ts";
@@ -188,6 +188,10 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
     const state = overtaken(1);
     assert.deepEqual(askedIn(ticks(state, state.config.electionTimeoutTicksMin - 1)), []);
     assert.equal(askedIn(ticks(state, 1)).length, 1);
+  },
+  "a follower that abstains fetches without that wait": () => {
+    const state = Object.assign(overtaken(1), { acknowledged: nothingMore });
+    assert.equal(askedIn(ticks(state, 2 * state.config.heartbeatTicks)).length, 1);
   },
   "a follower does not ask ahead for entries that the leader's AEs bring": () => {
     for (const [index, requests] of [

@@ -163,6 +163,14 @@ export const floodMutants: readonly Mutant[] = [
     ...fixed,
   },
   {
+    name: "fetch-late-while-abstaining",
+    breaks: "a validator that abstains waits for AEs that it would not accept",
+    file: "consensus/catch-up/pauses.ts",
+    find: " && acknowledged !== nothingMore",
+    replace: "",
+    ...fixed,
+  },
+  {
     name: "fetch-ahead-of-appends",
     breaks: "a follower asks ahead for entries that the leader's AEs bring",
     file: "consensus/catch-up/sync.ts",
@@ -174,7 +182,7 @@ export const floodMutants: readonly Mutant[] = [
     name: "fetch-without-end",
     breaks: "a follower goes on fetching although the leader's AEs continue its log",
     file: "consensus/catch-up/sync.ts",
-    find: "hearsLeader(state) && !lacksMore(state, lastIndex(state.tail))",
+    find: "getsAppends(state) && !lacksMore(state, lastIndex(state.tail))",
     replace: "false",
     ...fixed,
   },
