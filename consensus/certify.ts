@@ -4,6 +4,7 @@
  */
 import type { Certificate, NodeId } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
+import { getsAppends } from "./catch-up/pauses.ts";
 import { isActive } from "./change.ts";
 import { propose } from "./lead.ts";
 import { commitTo, holds } from "./log.ts";
@@ -14,6 +15,7 @@ import type { Effect, Outgoing, Recipients } from "./protocol.ts";
 import { commitIndexOf, comparePoints, pointOf, type State } from "./state.ts";
 import { hashAt, lastHash, lastIndex } from "./tail.ts";
 import { enterTerm } from "./terms/election.ts";
+import { resetTimeouts } from "./terms/timers.ts";
 import { acknowledgement, commitVote, passCertificate } from "./votes.ts";
 
 /** Q validators have acknowledged a point. */
@@ -52,6 +54,8 @@ export function onCommitted(state: State, certificate: Certificate): Effect[] {
   if (pending === undefined) state.sync.fetchTick = state.tick;
   if (pending !== undefined && certificate.index <= pending.index) return effects;
   state.pendingCommit = certificate;
+  // The term makes progress, and another leader would not bring this node the entries sooner.
+  if (certificate.term === state.term && getsAppends(state)) resetTimeouts(state);
   if (pending !== undefined && state.earlierCommits.length < earlierCommitsMax)
     state.earlierCommits = [...state.earlierCommits, pending];
   return effects;
