@@ -205,12 +205,15 @@ function adoptConfiguration(state: State, now: number): void {
   validators.clear();
   for (const [node, key] of answeringNodes(newestOf(state).configuration, config.trust)) validators.set(node, key);
   const isAnyRemoved = before.some(([node, key]) => !sameBytes(key, validators.get(node) ?? new Uint8Array()));
-  forgetClaims(matching);
-  preference.needed = matching.agreeing;
-  preference.named.clear();
   // Nodes may drop commands at a change.
   state.pump.sentUpTo.clear();
-  for (const node of preference.connected) repeatTo(state, node);
+  // Most changes concern clients, and each new process learns of them. Copies from all such processes would fill narrow links.
+  if (isAnyRemoved || validators.size !== before.length) {
+    forgetClaims(matching);
+    preference.needed = matching.agreeing;
+    preference.named.clear();
+    for (const node of preference.connected) repeatTo(state, node);
+  }
   if (isAnyRemoved && state.pump.signing !== undefined) distrustAnswers(state.pump.signing.numbering, now);
   if (queries !== undefined) askAgain(queries, now, isAnyRemoved);
 }
