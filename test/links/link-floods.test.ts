@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from "ava";
 import { at } from "../../bench/harness/workloads.ts";
 import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
-import { measureSlowUplink, usualSlowUplink } from "./link-floods.ts";
+import { measureManyClients, measureSlowUplink, usualManyClients, usualSlowUplink } from "./link-floods.ts";
 
 function untilEnd(t: ExecutionContext): AbortSignal {
   const end = new AbortController();
@@ -28,4 +28,18 @@ for (const tcp of ["cubic", "bbr"]) {
     t.true(slow.queuedBytes < backlogBytesMax, "its queues stay short");
     t.true(figures.sentInWaitBytes < backlogBytesMax, "the answer does not wait for its backlog");
   });
+
+  withHosts(
+    `many clients with large commands depose no leader, and leave the links to batches, ${suffix}`,
+    async (t) => {
+      const flood = { ...usualManyClients, tcp };
+      const figures = await measureManyClients(flood, untilEnd(t));
+      t.log(JSON.stringify(figures));
+      t.is(figures.failedTerms, 0);
+      // The fullest link limits the rate. With one client, it carries each command a little more than twice.
+      const busiestBytes = Math.max(...figures.nodes.flatMap((node) => [node.receivedBytes, node.sentBytes]));
+      const copies = busiestBytes / (figures.answered * flood.commandBytes);
+      t.true(copies < 3.5, `a link has carried ${copies.toFixed(1)} copies of each answered command`);
+    },
+  );
 }
