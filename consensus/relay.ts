@@ -7,6 +7,7 @@
  */
 import { gather, type Row } from "../wire/entries.ts";
 import type { ClientId, NodeId } from "../wire/types.ts";
+import { lacksSeveralCommits } from "./catch-up/pauses.ts";
 import {
   bytesOf,
   followsUncommitted,
@@ -27,7 +28,7 @@ import type { State } from "./state.ts";
 export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const { role, pool } = state;
   if (pool.waitingCount === 0 || role.kind !== "follower" || role.leader === undefined) return [];
-  if (state.tick < role.relaysGatherUntil && isLeaderBehind(state)) return [];
+  if (lacksSeveralCommits(state) || (state.tick < role.relaysGatherUntil && isLeaderBehind(state))) return [];
   role.relaysGatherUntil = state.tick + gatherPart * state.config.electionTimeoutTicksMin;
   const ids = clients ?? waitingLines(pool.turns).map(({ client }) => client);
   const oldest = oldestOfAll(pool);

@@ -19,6 +19,11 @@ export function knownIndex({ tail, pendingCommit, sync }: State): number {
   return Math.max(tail.base, pendingCommit?.index ?? 0, sync.aheadIndex);
 }
 
+/** True if this node lacks the entries of several commits. Its waiting commands are probably among them, so relays would be useless. */
+export function lacksSeveralCommits({ earlierCommits }: State): boolean {
+  return earlierCommits.length >= 2;
+}
+
 /** Estimates the bytes of those entries that this node lacks, from the largest ones that it has lately committed. */
 export function lackingBytes(state: State): number {
   const sizes = state.tail.recent.parts.map(({ segment, bytes }) => bytes / segment.entries.count);

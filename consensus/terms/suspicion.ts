@@ -6,6 +6,7 @@
  */
 import { gather, type Row } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { lacksSeveralCommits } from "../catch-up/pauses.ts";
 import { appliedIndexOf, applierIsBehind } from "../pacing/backlog.ts";
 import { bytesOf, followsUncommitted, oldestOfAll, type Waiting, waitingOfClient } from "../pacing/command-pool.ts";
 import type { Effect } from "../protocol.ts";
@@ -166,7 +167,7 @@ const shownBytes = 4096;
  */
 function showLate(state: State, suspicion: Suspicion, rows: readonly Row[]): Effect[] {
   const { config, validators, tick } = state;
-  if (rows.length === 0) return [];
+  if (rows.length === 0 || lacksSeveralCommits(state)) return [];
   const names = rows.map(({ entries, row }) => `${entries.clients[row]}/${entries.requests[row]}`).join();
   if (names === suspicion.shown) return [];
   suspicion.shown = names;
