@@ -1,5 +1,5 @@
 /**
- * One client floods a cluster whose nodes have a link each. As a program, it compares whole AEs with parts.
+ * One client floods a cluster whose nodes have a link each. As a program, it compares whole AEs with the leader's choice.
  *
  *   node test/sim/link-floods.ts [TITLE]     only the rows whose title contains TITLE, such as "16 nodes"
  */
@@ -64,6 +64,8 @@ export function measureLinkFlood(flood: Flood, warmUpMs: number, ms: number): { 
 
 /** The leader cuts no batch. */
 export const whole: ClosedLoopClusterOptions = { savedBytesMin: Number.POSITIVE_INFINITY };
+/** The leader cuts each large batch, whether or not its link is full. */
+export const alwaysCut: ClosedLoopClusterOptions = { savedBytesMin: 32 * 1024 };
 
 if (import.meta.main) {
   const wide = { linkBitsPerSecond: 40e6, open: 4096 };
@@ -80,10 +82,10 @@ if (import.meta.main) {
     if (!title.includes(process.argv[2] ?? "")) continue;
     const ms = flood.linkBitsPerSecond === wide.linkBitsPerSecond ? 2000 : 10_000;
     const before = measureLinkFlood({ ...flood, ...whole }, 3000, 10_000);
-    const after = measureLinkFlood(flood, ms, ms);
+    const after = measureLinkFlood(flood, 3000, ms);
     const failed = `${before.failedTerms} and ${after.failedTerms} failed terms`;
     console.log(
-      `${title}: whole ${before.rate}/s, parts ${after.rate}/s, ${(after.rate / before.rate).toFixed(2)} times; ${failed}`,
+      `${title}: whole ${before.rate}/s, chosen ${after.rate}/s, ${(after.rate / before.rate).toFixed(2)} times; ${failed}`,
     );
   }
 }

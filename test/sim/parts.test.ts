@@ -4,10 +4,10 @@ import { seeded } from "../chaos/seeded.ts";
 import { isLongForm } from "../search-size.ts";
 import type { PeerLair } from "./adversary.ts";
 import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
-import { type Flood, measureLinkFlood, rateFor, startLinkFlood, whole } from "./link-floods.ts";
+import { alwaysCut, type Flood, measureLinkFlood, rateFor, startLinkFlood, whole } from "./link-floods.ts";
 import { abuseParts, followerLies, type PartAbuse } from "./part-abuse.ts";
 
-const narrow: Flood = { nodes: 7, linkBitsPerSecond: 10e6, open: 1024 };
+const narrow: Flood = { nodes: 7, linkBitsPerSecond: 10e6, open: 1024, ...alwaysCut };
 const wholeRate = measureLinkFlood({ ...narrow, ...whole }, 2000, 3000).rate;
 
 function tricksOf(abuse: PartAbuse) {
@@ -57,7 +57,7 @@ if (isLongForm)
 
 test("liars that time their parts for a needed follower with broken links make no term fail", (t) => {
   let isBroken = (_from: number, _to: number): boolean => false;
-  const options = { nodes: 7, linkBitsPerSecond: 100e6, isBroken: (from, to) => isBroken(from, to) };
+  const options = { ...alwaysCut, nodes: 7, linkBitsPerSecond: 100e6, isBroken: (from, to) => isBroken(from, to) };
   const cluster = createClosedLoopCluster(1, () => 0.012, options);
   const leader = cluster.leader();
   const [victim, late, silent, ...cutOff] = [1, 2, 3, 4, 5].map((step) => (leader + step) % 7);

@@ -19,7 +19,7 @@ export const searches: { readonly alone: readonly string[]; readonly together: r
     "liars/{liars,mutators/byzz-fuzz,twins/twins}",
     "sim/{beside-a-flood,broken-links,hand-overs,hard-elections,honest-leaders,idle,long-rounds,lost-results}",
     "sim/{lying-sources,member-names,partial-links,parts,schedules,silent-nodes,simulator,slow-source}",
-    "sim/{stalled-disks,worst-leader}",
+    "sim/{stalled-disks,uneven-links,worst-leader}",
     "state-machine/{consortium,contracts,large-state}",
     "state-machine/demo/ledger-laws",
     "state-machine/total/{bounds,decoding,outcomes}",
