@@ -268,7 +268,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
           fallback: 20_000,
         },
       ),
-      queueBytesMax: wholeNumber("Bytes that wait to be sent to one peer or client.", {
+      queueBytesMax: wholeNumber("Bytes that wait to be sent on one connection to a peer or client.", {
         min: frameBytesMax,
         max: 2 ** 40,
         fallback: 32 * 1024 * 1024,
