@@ -35,6 +35,7 @@ import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
+import { passRoundTime } from "./pacing/link-load.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
 import { timeRound } from "./pacing/round-time.ts";
 import { measureRoundWork } from "./pacing/round-work.ts";
@@ -143,6 +144,7 @@ function onTick(state: State, lag: number): Effect[] {
   fadeCarried(state);
   timeRound(state);
   measureRoundWork(state, lag);
+  passRoundTime(state, lag);
   forgetOldTimeouts(state);
   updateSeeking(state);
   updateHub(state);

@@ -14,6 +14,8 @@ import { tickMsOf } from "./round-work.ts";
 export type LinkLoad = {
   /** One batch is timed at a time, so that one pause spoils only one measurement. */
   timed: Timed | undefined;
+  /** The last three second rounds. */
+  hopsMs: readonly number[];
   /** Rises with each batch that has found the link full, and falls with each other one. */
   score: number;
   isFull: boolean;
@@ -21,49 +23,72 @@ export type LinkLoad = {
 
 type Timed = {
   readonly end: LogIndex;
-  readonly cutTick: number;
-  replicatedTick: number | undefined;
+  firstMs: number;
+  /** Undefined during the first round. */
+  secondMs: number | undefined;
   /** How many times as many bytes whole copies would have taken; 1 if the batch went whole. */
   readonly wholeFactor: number;
   /** The time that followers need to check this batch and those before it. */
   readonly checkMs: number;
 };
 
-/** The link counts as full from the first score on, until the score is 0. The wide gap keeps a leader from changing its mind often. */
+/**
+ * The link counts as full from `scoreOfFull` on, until the score is 0. A leader that has to return to parts gets `scoreMax`, so it does
+ * not change its mind often.
+ */
 const scoreOfFull = 3;
-const scoreMax = 32;
+const scoreMax = 64;
 /** With two batches in flight, commands gather for 40 ms by default. The link has time for them meanwhile. */
 const linkMsMin = 50;
 
+/** A new leader takes its link for full. If it is not, a few batches take a further hop; the opposite error could cost the term. */
 export function createLinkLoad(): LinkLoad {
-  return { timed: undefined, score: 0, isFull: false };
+  return { timed: undefined, hopsMs: [], score: scoreOfFull, isFull: true };
 }
 
 /** To be called when the leader has appended a batch that is large enough for parts. */
-export function timeLargeBatch({ tail, tick }: State, { linkLoad }: Leader, wholeFactor: number): void {
+export function timeLargeBatch({ tail }: State, { linkLoad }: Leader, wholeFactor: number): void {
   const end = lastIndex(tail);
   const checkMs = processorWorkOf(end - tail.base, tail.bytes) / 1000;
-  linkLoad.timed ??= { end, cutTick: tick, replicatedTick: undefined, wholeFactor, checkMs };
+  linkLoad.timed ??= { end, firstMs: 0, secondMs: undefined, wholeFactor, checkMs };
+}
+
+/** To be called at each tick. */
+export function passRoundTime({ role, config }: State, lag: number): void {
+  const timed = role.kind === "leader" ? role.linkLoad.timed : undefined;
+  if (timed === undefined) return;
+  const ms = (1 + lag) * tickMsOf(config);
+  if (timed.secondMs === undefined) timed.firstMs += ms;
+  else timed.secondMs += ms;
 }
 
 /** A quorum has acknowledged the log up to `index`. */
-export function endFirstRound({ role, tick }: State, index: LogIndex): void {
+export function endFirstRound({ role }: State, index: LogIndex): void {
   const timed = role.kind === "leader" ? role.linkLoad.timed : undefined;
-  if (timed !== undefined && index >= timed.end) timed.replicatedTick ??= tick;
+  if (timed !== undefined && index >= timed.end) timed.secondMs ??= 0;
 }
 
 /** To be called after each commit. */
-export function endSecondRound({ tail, tick, config }: State, { linkLoad }: Leader): void {
+export function endSecondRound({ tail, config }: State, { linkLoad }: Leader): void {
   const { timed } = linkLoad;
   if (timed === undefined || tail.base < timed.end) return;
   linkLoad.timed = undefined;
-  const { cutTick, replicatedTick = tick, wholeFactor, checkMs } = timed;
+  const { firstMs, secondMs = 0, wholeFactor, checkMs } = timed;
+  linkLoad.hopsMs = [...linkLoad.hopsMs, secondMs].slice(-3);
   // The second round is one hop. The first has two, or three with parts, and ticks may overstate it by one.
-  const hopMs = (tick - replicatedTick) * tickMsOf(config);
-  const hops = wholeFactor > 1 ? 3 : 2;
-  const linkMs = (replicatedTick - cutTick - 1) * tickMsOf(config) - hops * hopMs - checkMs;
+  const hopMs = medianOf(linkLoad.hopsMs);
+  const linkMs = firstMs - tickMsOf(config) - (wholeFactor > 1 ? 3 : 2) * hopMs - checkMs;
   // The link stays busy only if the batches in flight take it longer than both rounds take without them.
-  const wasFull = wholeFactor * linkMs > linkMsMin + 3 * hopMs;
-  linkLoad.score = Math.min(scoreMax, Math.max(0, linkLoad.score + (wasFull ? 1 : -1)));
-  linkLoad.isFull = linkLoad.score >= (linkLoad.isFull ? 1 : scoreOfFull);
+  addScore(linkLoad, wholeFactor * linkMs > linkMsMin + 3 * hopMs ? 1 : -1);
+}
+
+function addScore(linkLoad: LinkLoad, points: number): void {
+  const score = Math.min(scoreMax, Math.max(0, linkLoad.score + points));
+  const becomesFull = !linkLoad.isFull && score >= scoreOfFull;
+  linkLoad.score = becomesFull ? scoreMax : score;
+  linkLoad.isFull = becomesFull || (linkLoad.isFull && score > 0);
+}
+
+function medianOf(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[(values.length - 1) >> 1] ?? 0;
 }
