@@ -43,7 +43,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     inFlight: [],
     partsIndex: 0 as LogIndex,
     copies: createCopies(state),
-    linkLoad: createLinkLoad(),
+    linkLoad: createLinkLoad(state),
     cutTick: state.tick,
     sentTick: state.tick,
     remindedTick: state.tick,

@@ -33,17 +33,21 @@ type Timed = {
 };
 
 /**
- * The link counts as full from `scoreOfFull` on, until the score is 0. A leader that has to return to parts gets `scoreMax`, so it does
- * not change its mind often.
+ * The link counts as full from `scoreOfFull` on, until the score is 0. A leader whose whole copies have filled it gets `scoreMax`, so it
+ * does not try them again soon.
  */
 const scoreOfFull = 3;
 const scoreMax = 64;
 /** With two batches in flight, commands gather for 40 ms by default. The link has time for them meanwhile. */
 const linkMsMin = 50;
 
-/** A new leader takes its link for full. If it is not, a few batches take a further hop; the opposite error could cost the term. */
-export function createLinkLoad(): LinkLoad {
-  return { timed: undefined, hopsMs: [], score: scoreOfFull, isFull: true };
+/** With so many validators, whole copies of even the smallest window can take a narrow link so long that the term fails. */
+const cautiousFrom = 7;
+
+/** A leader of many validators takes its link for full at first. If it is not, only a few batches take a further hop. */
+export function createLinkLoad({ validators }: State): LinkLoad {
+  const isFull = validators.length >= cautiousFrom;
+  return { timed: undefined, hopsMs: [], score: isFull ? scoreOfFull : 0, isFull };
 }
 
 /** To be called when the leader has appended a batch that is large enough for parts. */
@@ -53,11 +57,14 @@ export function timeLargeBatch({ tail }: State, { linkLoad }: Leader, wholeFacto
   linkLoad.timed ??= { end, firstMs: 0, secondMs: undefined, wholeFactor, checkMs };
 }
 
-/** To be called at each tick. */
+/**
+ * To be called at each tick. While a tick is late, nobody knows whether the batch waits for the link or for processors. So that time
+ * counts only in favour of the present choice.
+ */
 export function passRoundTime({ role, config }: State, lag: number): void {
-  const timed = role.kind === "leader" ? role.linkLoad.timed : undefined;
-  if (timed === undefined) return;
-  const ms = (1 + lag) * tickMsOf(config);
+  if (role.kind !== "leader" || role.linkLoad.timed === undefined) return;
+  const { timed, isFull } = role.linkLoad;
+  const ms = (isFull ? 1 + lag : 1) * tickMsOf(config);
   if (timed.secondMs === undefined) timed.firstMs += ms;
   else timed.secondMs += ms;
 }

@@ -74,7 +74,7 @@ for (const [nodes, clients, seed] of [
 function routesIn(flood: Flood, ms: number): { rate: number; routes: string[] } {
   const flooded = startLinkFlood(flood);
   const { cluster } = flooded;
-  const routes = ["whole"];
+  const routes: string[] = [];
   const watch = (): void => {
     const role = cluster.nodes[cluster.leader()]?.actors?.consensus.core.role;
     const route = role?.kind === "leader" && role.linkLoad.isFull ? "parts" : "whole";
@@ -88,10 +88,12 @@ function routesIn(flood: Flood, ms: number): { rate: number; routes: string[] } 
 
 const measuredMs = isLongForm ? 12_000 : 2000;
 
-for (const nodes of isLongForm ? [4, 7] : [4]) {
-  test(`${nodes} nodes on long, wide links send only whole copies`, (t) => {
+for (const nodes of isLongForm ? [4, 7, 16] : [4]) {
+  test(`${nodes} nodes on long, wide links keep to whole copies`, (t) => {
     const flood = { nodes, linkBitsPerSecond: 1e9, roundTripMs: 80, timeoutScale: 3, open: 1024 };
-    t.deepEqual(routesIn(flood, measuredMs).routes, ["whole"]);
+    const { rate, routes } = routesIn(flood, measuredMs);
+    t.deepEqual(routes, nodes < 7 ? ["whole"] : ["parts", "whole"]);
+    t.true(rate >= 0.95 * routesIn({ ...flood, ...whole }, measuredMs).rate);
   });
 }
 
@@ -105,12 +107,12 @@ for (const direction of ["up", "down"]) {
 }
 
 for (const nodes of isLongForm ? [4, 10, 16] : [4]) {
-  test(`${nodes} nodes on 10 Mbit/s switch to parts once, and lose nothing by the search`, (t) => {
+  test(`${nodes} nodes on 10 Mbit/s keep to parts`, (t) => {
     const flood = { nodes, linkBitsPerSecond: 10e6, timeoutScale: 4, open: 2048 };
     const { rate, routes } = routesIn(flood, measuredMs);
     const cutRate = routesIn({ ...flood, ...alwaysCut }, measuredMs).rate;
     t.log(`${Math.round(rate)} and ${Math.round(cutRate)} commands a second`);
-    t.deepEqual(routes, ["whole", "parts"]);
+    t.deepEqual(routes, nodes < 7 ? ["whole", "parts"] : ["parts"]);
     t.true(rate >= 0.9 * cutRate);
   });
 }
@@ -121,5 +123,5 @@ test("a leader returns to whole copies when its link has become wide", (t) => {
   const isFull = () => flooded.cluster.nodes[flooded.cluster.leader()]?.actors?.consensus.core.role.linkLoad.isFull;
   flooded.cluster.until(isFull, 3000);
   bitsPerSecond = 1e9;
-  t.notThrows(() => flooded.cluster.until(() => !isFull(), 3000));
+  t.notThrows(() => flooded.cluster.until(() => !isFull(), 5000));
 });
