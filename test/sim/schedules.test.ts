@@ -68,7 +68,7 @@ test("entries that an applier has no room for reach it from the disk, in order",
       },
     } satisfies Invariant,
   ];
-  for (const seed of isLongForm ? [1, 2, 3, 5, 8] : [3])
+  for (const seed of isLongForm ? [1, 2, 3, 5, 8] : [3, 5])
     t.is(simulate({ seed, options: { applierBytesMax: 16, burst: 60 }, watch }).failure, undefined);
   t.true(reads > 50, `${reads}`);
 });
