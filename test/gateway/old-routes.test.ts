@@ -9,7 +9,7 @@ test.serial("the original Juno's requests have its answers, with real log indexe
     jsonIn(await post(`/api/juno/v1/${path}`, JSON.stringify({ payload, digest })));
   const created = await ask("accounts/create", { account: "TSLA" });
   t.like(created, { status: "Success", message: "" });
-  t.regex(String(created.cmdid), /^7-\d+$/);
+  t.regex(String(created.cmdid), /^12-\d+$/);
   const adjusted = await ask("accounts/adjust", { account: "TSLA", amount: 100.25 });
   const cmds = [{ account: "WATER" }, { code: "transfer(TSLA->WATER, 1%4)", data: "" }].map((one) =>
     JSON.stringify(one),
@@ -19,12 +19,12 @@ test.serial("the original Juno's requests have its answers, with real log indexe
   t.is((await post("/hopper", "ObserveAccount WATER\n")).text, "Just (1 % 4)");
 
   const cmdids = [created, adjusted, batch, sent].map(({ cmdid }) => cmdid);
-  const { results } = (await ask("poll", { cmdids: [...cmdids, "", "7-1"] })) as { results: object[] };
+  const { results } = (await ask("poll", { cmdids: [...cmdids, "", "12-1"] })) as { results: object[] };
   t.is(results.length, 5);
   t.like(results[0], { status: "ACCEPTED", cmdid: created.cmdid, logidx: 1, payload: 'Created Account: "TSLA"' });
   t.like(results[2], { status: "ACCEPTED", logidx: 4 });
   t.like(results[3], { logidx: 5, payload: "Just (100 % 1)" });
-  t.like(results[4], { status: "ERROR", cmdid: "7-1", logidx: -1 });
+  t.like(results[4], { status: "ERROR", cmdid: "12-1", logidx: -1 });
 
   t.like(await ask("accounts/create", { name: "TSLA" }), { status: "Failure", cmdid: "" });
   t.like(await ask("accounts/adjust", { account: "TSLA", amount: true }), { status: "Failure" });
