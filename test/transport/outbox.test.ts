@@ -63,6 +63,38 @@ test("dropOld lets go what waited at the call before, also where a broken connec
   t.deepEqual(values(outbox.take(100)), [4, 5]);
 });
 
+test("a stale frame is dropped and counted once it is the first that waits", (t) => {
+  const outbox = createOutbox({ queueBytesMax: 100, queueFramesMax: 9 }, "dropOldest");
+  const stale = new Set<number>();
+  for (const value of [1, 2, 3, 4, 5]) outbox.offer(frame(value), () => stale.has(value));
+  for (const value of [1, 3, 4]) stale.add(value);
+  t.deepEqual(values(outbox.take(100)), [2, 5]);
+  t.like(outbox.stats(), { queuedFrames: 2, queuedBytes: 2, dropped: 3 });
+});
+
+test("a stale frame makes room for a new one, unless it is being written", (t) => {
+  const outbox = createOutbox({ queueBytesMax: 100, queueFramesMax: 2 }, "refuseNew");
+  let isStale = false;
+  for (const value of [1, 2]) outbox.offer(frame(value), () => isStale);
+  outbox.take(1);
+  isStale = true;
+  t.deepEqual([outbox.offer(frame(3)), outbox.offer(frame(4))], [true, false]);
+  outbox.confirm();
+  t.like(outbox.stats(), { sent: 1, dropped: 2 });
+  t.deepEqual(values(outbox.take(100)), [3]);
+});
+
+test("a frame that a broken connection gives back is dropped if it has become stale", (t) => {
+  const outbox = createOutbox({ queueBytesMax: 100, queueFramesMax: 9 }, "dropOldest");
+  let isStale = false;
+  outbox.offer(frame(1), () => isStale);
+  outbox.offer(frame(2));
+  outbox.take(100);
+  isStale = true;
+  outbox.rewind();
+  t.deepEqual(values(outbox.take(100)), [2]);
+});
+
 test("a batch holds at least one frame, and no more than fits", (t) => {
   const outbox = createOutbox({ queueBytesMax: 100, queueFramesMax: 10 }, "refuseNew");
   for (const [value, length] of [
