@@ -7,6 +7,7 @@ import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
 import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import type { Durable } from "../../wire/durable.ts";
 import { digestAt, type Entries, emptyColumns } from "../../wire/entries.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import type {
   Certificate,
   Digest,
@@ -213,7 +214,7 @@ export function leading(changes: Partial<Config> = {}): State {
 export function elect(state: State, of: number): void {
   const term = of as Term;
   enterAsHub(state, term);
-  for (const voter of [0, 1, 2] as NodeId[]) {
+  for (const voter of state.validators.slice(0, quorumOf(state.validators.length))) {
     const lock = point(0, 0, genesis);
     const value = { term, voter, candidate: 0 as NodeId, lock, granted: true, voterLock: undefined };
     step(state, { kind: "requestVoteResponse", value, signature });

@@ -20,6 +20,8 @@ import {
   chainAfter,
   commands,
   config,
+  core,
+  elect,
   following,
   genesis,
   greetAll,
@@ -27,6 +29,7 @@ import {
   messages,
   none,
   ticks,
+  validatorsOf,
 } from "./bench.ts";
 
 const largeBytes = 60_000;
@@ -37,27 +40,47 @@ function large(entries: Entries): Entries {
   return { ...entries, starts, ends, data: new Uint8Array(entries.count * largeBytes) };
 }
 
-/** The leader commits a large batch, whose two rounds take so many ticks. Returns true if the batch went in parts. */
-function commitLarge(state: State, firstTicks: number, secondTicks: number): boolean {
+/** The ticks that a batch's two rounds take, and the lag of each tick in the first one. */
+type Rounds = { readonly first: number; readonly second?: number; readonly lag?: number };
+
+const quick: Rounds = { first: 1 };
+const slow: Rounds = { first: 20 };
+const distant: Rounds = { first: 10, second: 5 };
+
+function times<Item>(count: number, item: Item): Item[] {
+  return Array(count).fill(item);
+}
+
+/** The leader commits a large batch. Returns true if the batch went in parts. */
+function commitLarge(state: State, { first, second = 0, lag = 0 }: Rounds): boolean {
   const effects = step(state, { kind: "commands", entries: large(commands([lastIndex(state.tail) + 1])) });
   const certified = certificate(state.term, lastIndex(state.tail), lastHash(state.tail));
-  ticks(state, firstTicks);
+  for (let tick = 0; tick < first; tick++) step(state, { kind: "tick", lag });
   step(state, { kind: "replicated", certificate: certified });
-  ticks(state, secondTicks);
+  ticks(state, second);
   step(state, { kind: "committed", certificate: certified });
   return effects.some((effect) => effect.kind === "send" && "holders" in effect.message && effect.message.holders);
 }
 
-/** How a new leader's batches travel, if their first rounds take so many ticks. */
-function routesAfter(firstTicks: readonly number[], secondTicks = 0): string {
-  const state = greetAll(leading({ batchBytesMax, tickMs: 10 }));
-  return firstTicks.map((count) => (commitLarge(state, count, secondTicks) ? "parts" : "whole")).join(" ");
+/** How a new leader's batches travel, such as "3 whole, 1 parts". */
+function routesOf(batches: readonly Rounds[], validators = 4): string {
+  const state = core({ batchBytesMax, tickMs: 10 }, validatorsOf(...Array(validators).keys()));
+  elect(state, validators);
+  greetAll(state);
+  const groups: { route: string; count: number }[] = [];
+  for (const rounds of batches) {
+    const route = commitLarge(state, rounds) ? "parts" : "whole";
+    const last = groups.at(-1);
+    if (last?.route === route) last.count++;
+    else groups.push({ route, count: 1 });
+  }
+  return groups.map(({ route, count }) => `${count} ${route}`).join(", ");
 }
 
 /** A leader that has committed so many large batches, and has one more in flight. Its link window is the smallest. */
 function leaderAfter(count: number): State {
   const state = greetAll(leading({ batchBytesMax }));
-  for (let batch = 0; batch < count; batch++) commitLarge(state, 0, 0);
+  for (let batch = 0; batch < count; batch++) commitLarge(state, { first: 0 });
   step(state, { kind: "commands", entries: large(commands([count + 1])) });
   state.carriedBytes = 0;
   return state;
@@ -139,13 +162,29 @@ function fetchingGap(): { state: State; node: NodeId } {
 
 export const fullLinkCases: Readonly<Record<string, () => void>> = {
   "large batches go whole while their first round is quick": () => {
-    assert.equal(routesAfter([1, 1, 1, 1, 1]), "whole whole whole whole whole");
+    assert.equal(routesOf(times(5, quick)), "5 whole");
   },
   "large batches go whole if both rounds are slow, as over a long distance": () => {
-    assert.equal(routesAfter([10, 10, 10, 10, 10], 5), "whole whole whole whole whole");
+    assert.equal(routesOf(times(5, distant)), "5 whole");
   },
-  "parts begin after three slow first rounds, and end after as many quick ones": () => {
-    assert.equal(routesAfter([20, 20, 20, 1, 1, 1, 1]), "whole whole whole parts parts parts whole");
+  "parts begin after three slow first rounds, and end only after 64 quick ones": () => {
+    assert.equal(routesOf([...times(3, slow), ...times(65, quick)]), "3 whole, 64 parts, 1 whole");
+  },
+  "one unusual second round of three does not change the leader's choice": () => {
+    assert.equal(routesOf([slow, slow, { ...slow, second: 10 }, slow]), "3 whole, 1 parts");
+    assert.equal(routesOf([distant, distant, { ...distant, second: 0 }, ...times(3, distant)]), "6 whole");
+  },
+  "a leader of seven validators begins with parts, and ends them after three quick rounds": () => {
+    assert.equal(routesOf(times(4, quick), 6), "4 whole");
+    assert.equal(routesOf(times(4, quick), 7), "3 parts, 1 whole");
+  },
+  "parts go on while they leave room on a link that whole copies would fill": () => {
+    assert.equal(routesOf(times(5, { first: 5 }), 7), "5 parts");
+  },
+  "late ticks count only for the leader's present choice": () => {
+    const lagging = times(5, { ...quick, lag: 19 });
+    assert.equal(routesOf(lagging, 4), "5 whole");
+    assert.equal(routesOf(lagging, 7), "5 parts");
   },
   "of many clients' large commands, a follower relays only the one that has waited longest": () => {
     const state = following(1, 1);
@@ -183,6 +222,28 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
       step(state, appendAt(state, index));
       assert.equal(state.tail.base, index);
     }
+  },
+  "a commit certificate counts as progress before its entries come, but only while the leader's AEs arrive": () => {
+    const asksAfter = (getsAppends: boolean): boolean => {
+      const state = overtaken();
+      const effects = [2, 3, 4, 5, 6, 7].flatMap((index) => [
+        // The AE of entry 1 is missing, so the follower can append none of these.
+        ...(getsAppends ? step(state, appendAt(state, index)) : []),
+        ...step(state, { kind: "committed", certificate: commitAt(state, index) }),
+        ...ticks(state, state.config.electionTimeoutTicksMin / 2),
+      ]);
+      return messages(effects).some((text) => text.startsWith("TO"));
+    };
+    assert.deepEqual([true, false].map(asksAfter), [false, true]);
+  },
+  "a follower that lacks the entries of three commits neither relays nor shows commands": () => {
+    const relaysOf = (state: State): string[] =>
+      messages([
+        ...step(state, { kind: "commands", entries: commands([1], 0, 1) }),
+        ...ticks(state, state.config.electionTimeoutTicksMin / 2),
+      ]).filter((text) => text.startsWith("RELAY"));
+    assert.deepEqual(relaysOf(overtaken(1, 2)), ["RELAY(1) to 1", "RELAY(1) to 1,2,3"]);
+    assert.deepEqual(relaysOf(overtaken(1, 2, 3)), []);
   },
   "a follower that hears its leader fetches committed entries only after an election timeout": () => {
     const state = overtaken(1);

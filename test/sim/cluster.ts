@@ -37,15 +37,19 @@ export function simMembers(crypto: SimCrypto, nodes: number, clients: number, ch
   return members;
 }
 
-function createMembers(crypto: SimCrypto, nodes: number, clients: number, changes: boolean): Members {
+export function simGenesis(crypto: SimCrypto, nodes: number, clients: number, changes: boolean): Genesis {
   const member = (id: number, name: string) => ({ id, name, publicKey: crypto.publicKeyOf(seedFor(name)) });
-  const genesis: Genesis = {
+  return {
     name: "simulated",
     validators: Array.from({ length: nodes }, (_, id) => member(id, nodeName(id))),
     clients: Array.from({ length: clients }, (_, id) => member(id, clientName(id))),
     admins: changes ? admins.map((id) => member(id, adminName(id))) : [],
     rules: newestRules,
   };
+}
+
+function createMembers(crypto: SimCrypto, nodes: number, clients: number, changes: boolean): Members {
+  const genesis = simGenesis(crypto, nodes, clients, changes);
   const cluster = clusterIdOf(sha256, genesis);
   const checks = { cluster, verify: crypto.engine.verify, flawOfKey: () => undefined };
   return membersOf(sha256, checks, inForceAtFirst(genesis, cluster));
