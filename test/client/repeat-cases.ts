@@ -109,8 +109,8 @@ function repeatsAfter(step: Step): NodeId[] {
   const write = commandWriter(cluster, changerIdOf(0), (input) => nobleEngine.sign(input, seedFor(adminName(0))));
   assert.equal(log.submit(write(first, payload)), undefined);
   const node = 0 as NodeId;
-  const fromIndex = configuration.index as LogIndex;
-  const { index } = log.newest().configuration;
+  const fromIndex = client.members.origin.index;
+  const { index } = log.newest().origin;
   const report = { configurationIndex: index, commitIndex: index, version: "0.2.0", rules: newestRules };
   sentTo.length = 0;
   receiveFrom(client, node, {
