@@ -1,9 +1,13 @@
 /** The promise of docs/internals/elections.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
+import { setImmediate } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { faultyMax } from "../../wire/quorum.ts";
 import { cases, isLongForm, searchSeed } from "../search-size.ts";
 import { createClosedLoopCluster, type Passage } from "./closed-loop-cluster.ts";
 import { describeWorst, meanMsMaxOf, play, type Strategy, searchWorst, sendSteadily } from "./worst-leader.ts";
+
+// A simulation never yields to the event loop. Without this, ava would see no progress during the long form's serial tests.
+test.afterEach.always(() => setImmediate());
 
 const never = Number.POSITIVE_INFINITY;
 const forAll = (choice: string, ms: number): Strategy =>
@@ -140,10 +144,38 @@ if (isLongForm)
     t.true(meanIfKept.ms > 50 && meanIfKept.ms < meanMsMaxOf(meanIfKept.strategy), describeWorst(meanIfKept));
   });
 
+const largeBytes = 60_000;
+
+/** Large commands make a cluster busy, so the bounds on the mean do not apply. */
+const known: Readonly<Record<string, Strategy>> = {
+  ...replaced,
+  "censors behind its own filler commands": { fillers: 400, ...replaced["leaves out one client"] },
+  "delays its AEs": { ...forAll("entries to", 900), ...forAll("heartbeat to", 900) },
+  ...Object.fromEntries(hidden.map((strategy, at) => [`holds commands back unseen (${at + 1})`, strategy])),
+  ...Object.fromEntries(hiding.map((strategy, at) => [`hides from a follower (${at + 1})`, strategy])),
+  ...Object.fromEntries(
+    Object.entries(starving).map(([name, strategy]) => [
+      `keeps a witness behind and ${name}`,
+      { ...needsWitnesses, ...strategy },
+    ]),
+  ),
+};
+
+if (isLongForm)
+  for (const [name, strategy] of Object.entries(known)) {
+    // A client shows one large command at a time. If the leader orders each just before it is late, the queue behind it grows unseen.
+    const declare = strategy.dripMs === undefined ? test.serial : test.serial.failing;
+    declare(`a leader that ${name} keeps no large command for 10 s`, (t) => {
+      const { longestMs, goneMs = never } = play(strategy, 40_000, new Uint8Array(largeBytes).fill(32));
+      t.log(`longest wait ${Math.round(longestMs)} ms, gone after ${Math.round(goneMs)} ms`);
+      t.true(longestMs < 10_000);
+    });
+  }
+
 /** How long the leader after a hand-over can leave a command out. It keeps the cluster busy for `busyMs` of that time. */
-function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", busyMs: number): number {
+function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", busyMs: number, bytes: number): number {
   const cluster = createClosedLoopCluster(2, () => 0.012);
-  const marked = Buffer.from("the command that is left out");
+  const marked = Buffer.alloc(bytes, "the command that is left out");
   const carriesMarked = ({ direction, body }: Passage): boolean =>
     direction === "in" &&
     ((body.$case === "command" && marked.equals(body.value.payload)) ||
@@ -194,7 +226,16 @@ function waitAfterHandOver(t: ExecutionContext, trick: "hides" | "distracts", bu
 for (const trick of ["hides", "distracts"] as const) {
   const verb = trick === "hides" ? "hides from a witness" : "distracts the witnesses";
   test(`after a hand-over, a busy leader that ${verb} cannot keep a command for 10 s`, (t) => {
-    const waits = (isLongForm ? [5000, never] : [5000]).map((busyMs) => waitAfterHandOver(t, trick, busyMs));
+    const waits = (isLongForm ? [5000, never] : [5000]).map((busyMs) => waitAfterHandOver(t, trick, busyMs, 28));
+    t.log(waits.join());
+    t.true(Math.min(...waits) > 4000 && Math.max(...waits) < 10_000);
+  });
+
+  if (!isLongForm && trick !== "hides") continue;
+  test(`after a hand-over, a busy leader that ${verb} cannot keep a large command for 10 s`, (t) => {
+    const waits = (isLongForm ? [5000, never] : [5000]).map((busyMs) =>
+      waitAfterHandOver(t, trick, busyMs, largeBytes),
+    );
     t.log(waits.join());
     t.true(Math.min(...waits) > 4000 && Math.max(...waits) < 10_000);
   });

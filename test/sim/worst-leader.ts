@@ -85,7 +85,8 @@ const firstLeader = 1;
 /** The relays that arrive within this time of the first one count as the first. */
 const firstRelaysWindowMs = 400;
 
-export function play(strategy: Strategy, forMs: number): Verdict {
+/** Honest clients send `payload` in each of their commands. */
+export function play(strategy: Strategy, forMs: number, payload: Uint8Array = transfer): Verdict {
   const cluster = createClosedLoopCluster(accomplice + 1, applyMs, {
     holds: new Map([[firstLeader, (passage) => (isHidden(strategy, passage) ? never : 0)]]),
     votesThroughLeader: strategy.votesThroughLeader === 1,
@@ -94,8 +95,10 @@ export function play(strategy: Strategy, forMs: number): Verdict {
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
   if (leader !== firstLeader) throw new Error(`node ${leader} has won the first election`);
   cluster.corrupt(leader, holdOf(strategy, cluster, leader));
-  const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
-  clients.unshift(sendSteadily(cluster, steady, steadyEveryMs));
+  const clients = workloads.map(({ count, pauseMs }, client) =>
+    keepSending(cluster, client, Array(count).fill(payload), pauseMs),
+  );
+  clients.unshift(sendSteadily(cluster, steady, steadyEveryMs, payload));
   const ownCommands = [
     ...Array(strategy.accompliceCalls ?? 0).fill(heavyCall),
     ...Array(strategy.fillers ?? 0).fill(transfer),
@@ -122,12 +125,17 @@ export function play(strategy: Strategy, forMs: number): Verdict {
 }
 
 /** Returns a function that lists the waits so far, that of open commands too. */
-function keepSending(cluster: ClosedLoopCluster, client: number, count: number, pauseMs: number): () => number[] {
+function keepSending(
+  cluster: ClosedLoopCluster,
+  client: number,
+  payloads: readonly Uint8Array[],
+  pauseMs: number,
+): () => number[] {
   const waits: number[] = [];
   let sentAt = 0;
   const send = (): void => {
     sentAt = cluster.now();
-    cluster.send(client, undefined, Array(count).fill(transfer), false, () => {
+    cluster.send(client, undefined, payloads, false, () => {
       waits.push(cluster.now() - sentAt);
       if (cluster.open(client) === 0) cluster.after(pauseMs, send);
     });
@@ -137,12 +145,17 @@ function keepSending(cluster: ClosedLoopCluster, client: number, count: number, 
 }
 
 /** The same for a client that does not wait for answers. */
-export function sendSteadily(cluster: ClosedLoopCluster, client: number, everyMs: number): () => number[] {
+export function sendSteadily(
+  cluster: ClosedLoopCluster,
+  client: number,
+  everyMs: number,
+  payload: Uint8Array = transfer,
+): () => number[] {
   const commands: { readonly sentAt: number; endedAt?: number }[] = [];
   const send = (): void => {
     const command: (typeof commands)[number] = { sentAt: cluster.now() };
     commands.push(command);
-    cluster.send(client, undefined, [transfer], false, () => {
+    cluster.send(client, undefined, [payload], false, () => {
       command.endedAt = cluster.now();
     });
     cluster.after(everyMs, send);
