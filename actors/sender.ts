@@ -108,8 +108,8 @@ export type State = {
   termsLed: number;
   /** The number of answers with entries that each peer was sent. */
   readonly answersTo: Map<NodeId, number>;
-  /** Until when no parts are passed on to each peer. */
-  readonly partsPausedUntil: Map<NodeId, number>;
+  /** The last time in which no parts were passed on to each peer. */
+  readonly partPauses: Map<NodeId, Pause>;
   /** Default: "alone". */
   readonly modes: Map<ClientId, AnswerMode>;
   /** The clients that get their results without rows and events. */
@@ -124,7 +124,7 @@ export function start(config: Config, io: Io): State {
     hinted: new Set(),
     termsLed: 0,
     answersTo: new Map(),
-    partsPausedUntil: new Map(),
+    partPauses: new Map(),
     modes: new Map(),
     short: new Set(),
   };
@@ -156,6 +156,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "leader":
       if (state.leader === state.config.self) state.termsLed++;
       state.leader = mail.leader;
+      // A faulty leader can cause pauses, which must not hinder the next one.
+      state.partPauses.clear();
       return nameLeader(state, mail.clients);
     case "results":
       return answer(state, mail);
@@ -182,23 +184,38 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
-/** In waits for parts: ten seconds by default. The operating system's buffer has to drain, and fills again at each further attempt. */
-const pauseWaits = 30;
+type Pause = { readonly fromMs: number; readonly untilMs: number };
 
 /**
- * A part expires in its queue once the peer has stopped waiting for it. The next ones would come too late as well. They would also keep
- * a slow uplink full, where they delay TCP's acknowledgements, and so the batches that this node receives.
- * The peer gets enough parts from others, or asks the leader.
+ * The longest pause, in waits for parts: ten seconds by default. The first one is a single wait, since all followers may have stalled
+ * together, and nobody can rebuild a batch while they pause.
  */
-function passPart({ io, partsPausedUntil, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
+const pauseWaitsMax = 30;
+const pauseGrowth = 4;
+
+/**
+ * A part expires in its queue once the peer has stopped waiting for it. If that happens again and again, the uplink is too slow. Further
+ * parts would keep it full, where they delay TCP's acknowledgements, and so the batches that this node receives. So the peer gets none
+ * for ever longer pauses. It has the parts of others, or asks the leader.
+ */
+function passPart({ io, partPauses, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
   const queuedMs = io.now();
   const isStale = (): boolean => {
     if (io.now() - queuedMs <= waitMs) return false;
-    partsPausedUntil.set(node, io.now() + pauseWaits * waitMs);
+    const last = partPauses.get(node);
+    // Parts from before the last pause say nothing new.
+    if (queuedMs >= (last?.untilMs ?? 0)) partPauses.set(node, nextPause(last, io.now(), waitMs));
     return true;
   };
-  if (queuedMs < (partsPausedUntil.get(node) ?? 0)) tally(counters, "parts skipped");
+  if (queuedMs < (partPauses.get(node)?.untilMs ?? 0)) tally(counters, "parts skipped");
   else io.transmit(node, frame, { isStale });
+}
+
+function nextPause(last: Pause | undefined, nowMs: number, waitMs: number): Pause {
+  const longestMs = pauseWaitsMax * waitMs;
+  const isAgain = last !== undefined && nowMs - last.untilMs < longestMs;
+  const ms = isAgain ? Math.min(longestMs, pauseGrowth * (last.untilMs - last.fromMs)) : waitMs;
+  return { fromMs: nowMs, untilMs: nowMs + ms };
 }
 
 type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };

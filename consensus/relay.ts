@@ -22,8 +22,8 @@ import type { Effect } from "./protocol.ts";
 import type { State } from "./state.ts";
 
 /**
- * Relays the next commands of these clients, or of all, while the link's window has room. This node's votes travel behind its relays,
- * and clients of a busy cluster show their late commands to followers: unlimited relays would delay the votes for seconds.
+ * Relays the next commands of these clients, or of all, while the link's window has room. Clients of a busy cluster show their late
+ * commands to followers, so unlimited relays would fill the leader's link with commands that it has already.
  */
 export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const { role, pool } = state;

@@ -51,6 +51,23 @@ function partTo(...nodes: number[]): Mail {
   return { kind: "pass", to: nodes as NodeId[], frame: new Uint8Array(100), waitMs };
 }
 
+function letPartExpire(bench: ReturnType<typeof senderBench>): void {
+  const queued = bench.send(partTo(2));
+  bench.nowMs += 2 * waitMs;
+  assert.deepEqual(staleness(queued), [true]);
+}
+
+/** A part for node 2 expires. Returns the waits that pass until that node gets parts again. Node 3 gets them all the time. */
+function pauseWaits(bench: ReturnType<typeof senderBench>): number {
+  letPartExpire(bench);
+  for (let waits = 0; waits < 100; waits++) {
+    assert.equal(bench.send(partTo(3)).length, 1);
+    if (bench.send(partTo(2)).length === 1) return waits;
+    bench.nowMs += waitMs;
+  }
+  throw new Error("the pause does not end");
+}
+
 export const bulkCases: Readonly<Record<string, () => void>> = {
   "a heartbeat stays behind the leader's entries, and the proof of its election does not": () => {
     const { send } = senderBench();
@@ -90,14 +107,19 @@ export const bulkCases: Readonly<Record<string, () => void>> = {
     bench.nowMs++;
     assert.deepEqual(staleness(queued), [true]);
   },
-  "after a stale part, its peer gets none for thirty waits": () => {
+  "the pause after a stale part grows from one wait to thirty, and is short again after a calm time": () => {
     const bench = senderBench();
-    const queued = bench.send(partTo(2));
-    bench.nowMs = 2 * waitMs;
-    assert.deepEqual(staleness(queued), [true]);
-    bench.nowMs += 30 * waitMs - 1;
-    assert.deepEqual([bench.send(partTo(2)).length, bench.send(partTo(3)).length], [0, 1]);
-    bench.nowMs++;
+    assert.deepEqual(
+      [1, 2, 3, 4, 5].map(() => pauseWaits(bench)),
+      [1, 4, 16, 30, 30],
+    );
+    bench.nowMs += 30 * waitMs;
+    assert.equal(pauseWaits(bench), 1);
+  },
+  "a new leader ends the pause after a stale part": () => {
+    const bench = senderBench();
+    letPartExpire(bench);
+    bench.send({ kind: "leader", leader: 3 as NodeId, clients: [] });
     assert.equal(bench.send(partTo(2)).length, 1);
   },
 };

@@ -44,7 +44,11 @@ function sentFrames(hints: Uint8Array | undefined): { readonly hinted: Uint8Arra
   const sent = new Map<NodeId, Uint8Array>();
   const state = start(
     { cluster, self: leader, inForce, hash: sha256 },
-    { sign: (message) => engine.sign(message, seedOfNode(leader)), transmit: (to, frame) => sent.set(to, frame), now: () => 0 },
+    {
+      sign: (message) => engine.sign(message, seedOfNode(leader)),
+      transmit: (to, frame) => sent.set(to, frame),
+      now: () => 0,
+    },
   );
   receive(state, { kind: "hints", node: asking, wanted: true });
   receive(state, { kind: "hints", node: older, wanted: true });
