@@ -11,6 +11,7 @@ import { readClientConfig } from "../../config/client-config.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { openLinks } from "../../config/links.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
+import { connectionsPerPeer } from "../../config/open-files.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -139,7 +140,11 @@ test.serial(
       await eventually("the counts", async () => existsSync(countsFile) || undefined);
       const ofSystem = (kind: string): number =>
         process.platform === "linux" ? readdirSync(`/proc/${pid}/${kind}`).length : 0;
-      return { ...JSON.parse(readFileSync(countsFile, "utf8")), files: ofSystem("fd"), threads: ofSystem("task") };
+      const { ports, sockets, dialed } = JSON.parse(readFileSync(countsFile, "utf8"));
+      // Nodes dial their connections for bulk only when they need them. Each has both ends in this process.
+      const ofLinks = 2 * Math.min(dialed, connectionsPerPeer * all.length * (all.length - 1));
+      const files = Math.max(0, ofSystem("fd") - ofLinks);
+      return { ports, sockets: sockets - ofLinks, files, threads: ofSystem("task") };
     };
     const rotate = async (): Promise<void> => {
       const restarts = (): number => occurrences(shared.output, "starting again with the node's new key");
