@@ -26,8 +26,10 @@ export function lacksSeveralCommits({ earlierCommits }: State): boolean {
 
 /** Estimates the bytes of those entries that this node lacks, from the largest ones that it has lately committed. */
 export function lackingBytes(state: State): number {
+  const count = knownIndex(state) - lastIndex(state.tail);
+  if (count <= 0) return 0;
   const sizes = state.tail.recent.parts.map(({ segment, bytes }) => bytes / segment.entries.count);
-  return Math.max(0, knownIndex(state) - lastIndex(state.tail)) * Math.max(0, ...sizes);
+  return count * Math.max(0, ...sizes);
 }
 
 /** True if others have certainly or probably committed entries that this node has not. */
