@@ -196,7 +196,7 @@ const pauseGrowth = 4;
 /**
  * A part expires in its queue once the peer has stopped waiting for it. If that happens again and again, the uplink is too slow. Further
  * parts would keep it full, where they delay TCP's acknowledgements, and so the batches that this node receives. So the peer gets none
- * for ever longer pauses. It has the parts of others, or asks the leader.
+ * during a pause that grows each time. It has the parts of others, or asks the leader.
  */
 function passPart({ io, partPauses, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
   const queuedMs = io.now();
