@@ -28,8 +28,8 @@ import {
   type Config as CoreConfig,
   commitIndexOf,
   createState,
+  isAbstaining,
   leaderOf,
-  nothingMore,
 } from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
 import { lastIndex } from "../consensus/tail.ts";
@@ -180,10 +180,6 @@ function enterConfiguration(state: State): readonly Post[] {
   const text = `the configuration of entry ${origin.index} is in force: ${validators.length} validators`;
   state.io.note("info", text, { term, index: origin.index });
   return reportTerm(state);
-}
-
-function isAbstaining(core: Core): boolean {
-  return core.acknowledged === nothingMore;
 }
 
 /** Watches the state, since an abstention can also come from the store: after a snapshot, and after any restart. */

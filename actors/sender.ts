@@ -41,6 +41,15 @@ import type {
 import type { Answers } from "./applier/collect-answers.ts";
 import { type Barrier, type Configured, createBarrier, isComplete } from "./configured.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
+import {
+  type Bulk,
+  type BulkState,
+  bulkOf,
+  bulkOfPart,
+  createBulkState,
+  endLeadership,
+  isPaused,
+} from "./sender/bulk.ts";
 import { mailOfVote } from "./vote-mail.ts";
 
 export type Config = {
@@ -70,15 +79,6 @@ export type Mail =
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
 
-/**
- * Frames with commands are bulk. Bulk has a connection of its own to each peer, so that no vote, ping or election waits behind it.
- * A priority within one connection would not do: a frame can have megabytes, and the operating system queues as much again.
- */
-export type Bulk = {
-  /** Asked while the frame is the next one to leave. If nobody needs it any more, it is dropped. */
-  readonly isStale: () => boolean;
-};
-
 export type Io = {
   /** Signs `input`, which stands for the messages `signed` (see wire/signature-input.ts). Only tests use `signed`. */
   readonly sign: (input: Uint8Array, ...signed: Uint8Array[]) => Uint8Array;
@@ -104,12 +104,7 @@ export type State = {
   leader: NodeId | undefined;
   /** The peers that get hints with their AEs. */
   readonly hinted: Set<NodeId>;
-  /** The terms that this node has led, and that are over. */
-  termsLed: number;
-  /** The number of answers with entries that each peer was sent. */
-  readonly answersTo: Map<NodeId, number>;
-  /** The last time in which no parts were passed on to each peer. */
-  readonly partPauses: Map<NodeId, Pause>;
+  readonly bulk: BulkState;
   /** Default: "alone". */
   readonly modes: Map<ClientId, AnswerMode>;
   /** The clients that get their results without rows and events. */
@@ -122,9 +117,7 @@ export function start(config: Config, io: Io): State {
     ...{ config, io, counters: {}, id: origin.hash, validators: idsOf(configuration), barrier: createBarrier(2) },
     ...noTerm,
     hinted: new Set(),
-    termsLed: 0,
-    answersTo: new Map(),
-    partPauses: new Map(),
+    bulk: createBulkState(io.now, config.electionTimeoutMs),
     modes: new Map(),
     short: new Set(),
   };
@@ -154,10 +147,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       else state.short.delete(mail.client);
       return [];
     case "leader":
-      if (state.leader === state.config.self) state.termsLed++;
+      endLeadership(state.bulk, state.leader === state.config.self);
       state.leader = mail.leader;
-      // A faulty leader can cause pauses, which must not hinder the next one.
-      state.partPauses.clear();
       return nameLeader(state, mail.clients);
     case "results":
       return answer(state, mail);
@@ -184,38 +175,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
-type Pause = { readonly fromMs: number; readonly untilMs: number };
-
-/**
- * The longest pause, in waits for parts: ten seconds by default. The first one is a single wait, since all followers may have stalled
- * together, and nobody can rebuild a batch while they pause.
- */
-const pauseWaitsMax = 30;
-const pauseGrowth = 4;
-
-/**
- * A part expires in its queue once the peer has stopped waiting for it. If that happens again and again, the uplink is too slow. Further
- * parts would keep it full, where they delay TCP's acknowledgements, and so the batches that this node receives. So the peer gets none
- * during a pause that grows each time. It has the parts of others, or asks the leader.
- */
-function passPart({ io, partPauses, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
-  const queuedMs = io.now();
-  const isStale = (): boolean => {
-    if (io.now() - queuedMs <= waitMs) return false;
-    const last = partPauses.get(node);
-    // Parts from before the last pause say nothing new.
-    if (queuedMs >= (last?.untilMs ?? 0)) partPauses.set(node, nextPause(last, io.now(), waitMs));
-    return true;
-  };
-  if (queuedMs < (partPauses.get(node)?.untilMs ?? 0)) tally(counters, "parts skipped");
-  else io.transmit(node, frame, { isStale });
-}
-
-function nextPause(last: Pause | undefined, nowMs: number, waitMs: number): Pause {
-  const longestMs = pauseWaitsMax * waitMs;
-  const isAgain = last !== undefined && nowMs - last.untilMs < longestMs;
-  const ms = isAgain ? Math.min(longestMs, pauseGrowth * (last.untilMs - last.fromMs)) : waitMs;
-  return { fromMs: nowMs, untilMs: nowMs + ms };
+function passPart({ io, bulk, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
+  if (isPaused(bulk, node)) tally(counters, "parts skipped");
+  else io.transmit(node, frame, bulkOfPart(bulk, node, waitMs));
 }
 
 type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };
@@ -298,39 +260,9 @@ function sendOut(state: State, message: Outgoing): Post[] {
   const holders = message.kind === "append" ? sendParts(state, message, hinted) : [];
   for (const node of recipients(state, message.to)) {
     if (holders.includes(node)) continue;
-    state.io.transmit(node, state.hinted.has(node) ? hinted : frame, bulkOf(state, message, node));
+    state.io.transmit(node, state.hinted.has(node) ? hinted : frame, bulkOf(state.bulk, message, node));
   }
   return includesSelf(state, message.to) ? ownVote(body, signature) : [];
-}
-
-function bulkOf(state: State, message: Outgoing, to: NodeId): Bulk | undefined {
-  switch (message.kind) {
-    case "append": {
-      // A heartbeat has to stay behind the entries. Only one with the proof of an election need not.
-      if (message.entries === undefined && message.header.proof !== undefined) return undefined;
-      // A follower whose queue is longer than a timeout cannot keep up. The gap makes it say so, and then it gets no more batches.
-      const { termsLed } = state;
-      const isOld = staleAfterTimeout(state);
-      return { isStale: () => state.termsLed > termsLed || isOld() };
-    }
-    case "sync": {
-      if (message.segments.length === 0) return undefined;
-      // A peer that asks again before this answer has left gets the same entries again, or needs others by now.
-      const answers = (state.answersTo.get(to) ?? 0) + 1;
-      state.answersTo.set(to, answers);
-      return { isStale: () => state.answersTo.get(to) !== answers };
-    }
-    case "relay":
-      // Commands that still wait are relayed again by then.
-      return { isStale: staleAfterTimeout(state) };
-    default:
-      return undefined;
-  }
-}
-
-function staleAfterTimeout({ io, config }: State): Bulk["isStale"] {
-  const staleMs = io.now() + config.electionTimeoutMs;
-  return () => io.now() > staleMs;
 }
 
 /** Sends each holder its part of an AE's frame, and returns the holders. */
@@ -352,7 +284,7 @@ function sendParts(state: State, message: Extract<Outgoing, { kind: "append" }>,
   const signed = seal(state, "part", encodeSigned(state.id, config.self, { $case: "part", value })).frame;
   for (const [position, part] of parts.entries()) {
     const holder = holders[position];
-    if (holder !== undefined) state.io.transmit(holder, withHints(signed, part), bulkOf(state, message, holder));
+    if (holder !== undefined) state.io.transmit(holder, withHints(signed, part), bulkOf(state.bulk, message, holder));
   }
   return holders;
 }

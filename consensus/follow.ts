@@ -26,7 +26,7 @@ import {
   type Follower,
   followerOf,
   hasUncommittedWork,
-  nothingMore,
+  isAbstaining,
   type State,
 } from "./state.ts";
 import { bytesOf, hashAt, lastHash, lastIndex, partsBetween, slice } from "./tail.ts";
@@ -77,7 +77,7 @@ function followLeader(
   const { prevIndex, prevHash, endHash, leader, term } = header;
   const commitIndex = commitIndexOf(state);
   // For the rest of the term, this node only learns what is committed. It stays content with an idle leader that it has caught up with.
-  if (state.acknowledged === nothingMore) {
+  if (isAbstaining(state)) {
     const isLevel = entries.count === 0 && prevIndex === commitIndex && sameBytes(prevHash, state.tail.baseHash);
     return isLevel && !role.hasLied ? onHeartbeat(state) : [];
   }

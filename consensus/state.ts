@@ -319,6 +319,11 @@ function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
  */
 export const nothingMore: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
+/** True if this node may acknowledge no more entries in its term. */
+export function isAbstaining({ acknowledged }: State): boolean {
+  return acknowledged === nothingMore;
+}
+
 export function followerOf(leader: NodeId | undefined, lock: Point | undefined, tick = 0): Follower {
   const none = 0 as LogIndex;
   const suspicion = {

@@ -3,7 +3,7 @@
  * in the configuration, which is tried while nobody answers there: the node may have moved.
  */
 
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import { because } from "../../config/files/because.ts";
 import { idleCheckMs } from "../../config/links.ts";
 import { addressAt, parseAddress } from "../../transport/address.ts";

@@ -3,7 +3,7 @@ import type { NodeId } from "../../wire/types.ts";
 import { answerBytesMin } from "../answers.ts";
 import { patienceTicks } from "../pacing/round-time.ts";
 import { tickMsOf } from "../pacing/round-work.ts";
-import { nothingMore, type State } from "../state.ts";
+import { isAbstaining, type State } from "../state.ts";
 import { lastIndex } from "../tail.ts";
 import { narrowMsPerByte } from "./limits.ts";
 
@@ -44,8 +44,8 @@ export function hearsNoLeader({ role, sync, tick, restartedTick, config }: State
 
 /** True if a leader's AEs reach this node, and it accepts them. One that abstains has to fetch all entries. */
 export function getsAppends(state: State): boolean {
-  const { role, acknowledged } = state;
-  return role.kind === "follower" && role.leader !== undefined && acknowledged !== nothingMore && !hearsNoLeader(state);
+  const { role } = state;
+  return role.kind === "follower" && role.leader !== undefined && !isAbstaining(state) && !hearsNoLeader(state);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** When the sender's bulk is stale, as plain functions that throw: parts.test.ts runs them, and so do the mutants. Node 1 sends. */
 import assert from "node:assert/strict";
-import { type Bulk, type Mail, receive, start } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
+import { type Mail, receive, start } from "../../actors/sender.ts";
 import type { Outgoing } from "../../consensus/protocol.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { ElectionProof, LogIndex, NodeId, Term } from "../../wire/types.ts";

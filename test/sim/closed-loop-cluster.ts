@@ -5,7 +5,7 @@
 
 import type { Entrance } from "../../actors/receiver/admission.ts";
 import type { Members } from "../../actors/receiver/members.ts";
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import { scaledLimits } from "../../client/client.ts";
 import { chooseVoting } from "../../cluster/node/choose-rounds.ts";
 import { wireBounds } from "../../consensus/bounds.ts";

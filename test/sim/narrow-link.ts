@@ -1,5 +1,5 @@
 /** One direction of a node's link, which its connections share packet by packet, as TCP does. It loses no packet. */
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import { addItem, createTurns, nextItem, removeItem } from "../../consensus/pacing/turns.ts";
 import type { Schedule } from "./schedule.ts";
 

@@ -2,7 +2,7 @@
  * The network between nodes. A frame first passes the links of both nodes (node-links.ts). Then the network loses, delays, duplicates,
  * replays, damages or blocks it. Once healed it delivers everything quickly, and in the order of its connection.
  */
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import type { NodeLinks } from "./node-links.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";

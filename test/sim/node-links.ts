@@ -2,7 +2,7 @@
  * Each node's link, with a rate of its own in each direction. The node's connections to peers and clients share it. Their queues have
  * no limit: a real one holds 32 MiB.
  */
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import { connectionsPerPeer } from "../../config/open-files.ts";
 import { narrowLink, packetBytesMax, packetMs } from "./narrow-link.ts";
 import type { Options } from "./options.ts";

@@ -1,7 +1,7 @@
 /** How nodes, clients, network and liars of a run meet: each frame, start and crash passes here. */
 
 import type { Members } from "../../actors/receiver/members.ts";
-import type { Bulk } from "../../actors/sender.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import * as proto from "../../wire/gen/juno.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
