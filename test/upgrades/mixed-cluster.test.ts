@@ -73,20 +73,21 @@ async function runMixed(t: ExecutionContext, released: string, rules: number): P
 for (const isLeaderOld of [false, true]) {
   const leading = isLeaderOld ? lastRelease.version : "this version";
   testWith(lastRelease.commit, `a leader of ${leading} sends parts to both versions, in every layout`, async (t) => {
-    const cluster = await makeCluster(4, 2, 0, lastRelease.rules);
+    // Loopback is never full, but a leader of seven validators sends its first large batches in parts.
+    const cluster = await makeCluster(7, 2, 0, lastRelease.rules);
     t.teardown(() => cluster.dispose());
     const oldEntry = unpackReleased(lastRelease.commit, join(cluster.layout.dir, "released"));
     const [first, last] = isLeaderOld ? [oldEntry, junoEntry] : [junoEntry, oldEntry];
-    const patient = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10" };
-    for (const [node, layout] of ["single", "packed", "spread"].entries())
-      cluster.start(node, { ...patient, JUNO_THREADS_LAYOUT: layout }, first);
+    const settings = { JUNO_CONSENSUS_TIMEOUT_SCALE: "10", JUNO_CONSENSUS_VOTES_THROUGH_LEADER: "never" };
+    for (const [node, layout] of ["single", "single", "single", "packed", "spread"].entries())
+      cluster.start(node, { ...settings, JUNO_THREADS_LAYOUT: layout }, first);
     const leader = await cluster.leader();
-    cluster.start(3, { ...patient, JUNO_THREADS_LAYOUT: "single" }, last);
+    for (const node of [5, 6]) cluster.start(node, { ...settings, JUNO_THREADS_LAYOUT: "single" }, last);
     await cluster.agreement();
     await using client = await connect(join(cluster.layout.dir, "client0/config.toml"));
     await client.sendAll(Array(6).fill(`ObserveAccounts${" ".repeat(50_000)}`));
     await cluster.agreement();
-    for (const node of [0, 1, 2, 3].filter((other) => other !== leader)) {
+    for (const node of [0, 1, 2, 3, 4, 5, 6].filter((other) => other !== leader)) {
       const { counters, rejects } = await eventually("a status", () => cluster.status(node));
       t.true(counters.receiver["batches rebuilt"] > 0, `node${node}`);
       t.deepEqual(rejects, {});
