@@ -165,7 +165,7 @@ export function releaseAppends(state: State): Released[] {
         tally(counters, "batches rebuilt");
         next.isOver = true;
         next.pieces.clear();
-      } else if (parts.clockMs >= next.origin.dueMs + extraWaitMs(state, next.part)) {
+      } else if (parts.clockMs >= next.origin.dueMs) {
         tally(counters, "batches late");
         next.isLate = true;
       } else break;
@@ -173,14 +173,6 @@ export function releaseAppends(state: State): Released[] {
     if (queue.length === 0) parts.queues.delete(peer);
   }
   return released;
-}
-
-/**
- * If the others have committed a batch, nobody waits for this node. Its parts are then probably queued on its full link, where a whole
- * copy would only delay them and all later ones.
- */
-function extraWaitMs({ parts, votes }: State, { lastIndex }: Part): number {
-  return votes.certified.commit.index >= lastIndex ? 2 * parts.waitMs : 0;
 }
 
 /** While this node is stopped, parts wait in its sockets. So a long interval counts like a short one. */

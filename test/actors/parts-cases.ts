@@ -154,16 +154,6 @@ export const partsCases: Readonly<Record<string, () => void>> = {
     deliver(bench, 3, parts[3]);
     assert.deepEqual(appends(bench), [10, 50]);
   },
-  "the wait for the parts of a batch that the others have committed is three times as long": () => {
-    const bench = follower();
-    deliver(bench, leader, partsOf(appendAfter(10))[0]);
-    deliver(bench, leader, appendAfter(50));
-    bench.mail({ kind: "certified", of: "commit", term, index: 50 as LogIndex });
-    listen(bench, 3 * waitMs - 20);
-    assert.deepEqual(appends(bench), []);
-    listen(bench, 20);
-    assert.deepEqual(appends(bench), [50]);
-  },
   "a further part does not renew the wait": () => {
     const seven = [0, 1, 2, 3, 4, 5, 6] as NodeId[];
     const bench = follower(true, [1, 2, 3], seven);

@@ -163,14 +163,6 @@ export const floodMutants: readonly Mutant[] = [
     ...fixed,
   },
   {
-    name: "overtaken-parts-given-up",
-    breaks: "a follower waits no longer for the parts of a committed batch than for others",
-    file: "actors/receiver/parts.ts",
-    find: "? 2 * parts.waitMs : 0",
-    replace: "? 0 : 0",
-    ...fixed,
-  },
-  {
     name: "fetch-without-waiting",
     breaks: "a follower fetches entries that its leader is still sending",
     file: "consensus/catch-up/pauses.ts",
