@@ -52,14 +52,18 @@ export function dueWitness(
   return nodes.at(-1);
 }
 
-/** The next follower in turn that is not a witness yet and is not skipped. If all are skipped, the one whose time ends first. */
-function nextWitness(witnesses: Witnesses, { connected, chosen }: Preference, now: number): NodeId | undefined {
+/**
+ * The next follower in turn that is not a witness yet and is not skipped. The f+1 whose time ends first always keep their turns: so many
+ * are good under any leader, and a single one would get so many copies that it fell behind on a full link.
+ */
+function nextWitness(witnesses: Witnesses, { connected, chosen, needed }: Preference, now: number): NodeId | undefined {
   const others = [...connected].filter((node) => node !== chosen).sort((a, b) => a - b);
   const readyAt = (node: NodeId): number =>
     witnesses.nodes.includes(node) ? Number.POSITIVE_INFINITY : Math.max(now, witnesses.skippedUntil.get(node) ?? now);
-  const earliest = Math.min(...others.map(readyAt));
+  const times = others.map(readyAt).sort((a, b) => a - b);
+  const latest = times.slice(0, needed - witnesses.nodes.length).at(-1) ?? now;
   for (;;) {
     const node = others[witnesses.turn++ % others.length];
-    if (node === undefined || readyAt(node) === earliest) return node;
+    if (node === undefined || readyAt(node) <= latest) return node;
   }
 }

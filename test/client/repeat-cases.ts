@@ -7,6 +7,7 @@ import { scaledLimits } from "../../client/client.ts";
 import { addRequest, createPending, dropRequest, type Pending } from "../../client/core/pending.ts";
 import { createRetry, dueRequests, needsCopies, type Retry, startSilence } from "../../client/core/retry.ts";
 import { newestOf } from "../../client/core/state.ts";
+import { dueWitness } from "../../client/core/witnesses.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { type KeyPair, publicKeyOf } from "../../pools/public-key.ts";
@@ -172,5 +173,15 @@ export const repeatCases: Readonly<Record<string, () => void>> = {
     dropRequest(pending, first);
     assert.deepEqual(dueRequests(retry, pending, 3499).requests, []);
     assert.deepEqual(dueRequests(retry, pending, 3500).requests, [second]);
+  },
+  "if all followers were slow witnesses, the f+1 that were the least slow take turns": () => {
+    const { core } = sendLarge(0, 300).client;
+    const { witnesses } = core;
+    for (const node of [1, 2, 3] as NodeId[]) witnesses.skippedUntil.set(node, 10_000 * node);
+    const chosen = [1, 2, 3, 4].map(() => {
+      witnesses.nodes = [];
+      return dueWitness(witnesses, core, 300);
+    });
+    assert.deepEqual(chosen.toSorted(), [1, 1, 2, 2]);
   },
 };

@@ -51,7 +51,8 @@ function floodLarge(nodes: number, clients: number, open: number, seed: number) 
     });
   for (let sent = 0; sent < clients * open; sent++) send(sent % clients);
   runFor(cluster, isLongForm ? 60_000 : 20_000);
-  return { answered, failed: cluster.ended().failed };
+  const committed = cluster.nodes.map(({ actors }) => actors?.consensus.core.tail.base ?? 0);
+  return { answered, failed: cluster.ended().failed, lag: Math.max(...committed) - Math.min(...committed) };
 }
 
 for (const [nodes, clients, seed] of [
@@ -67,6 +68,7 @@ for (const [nodes, clients, seed] of [
     t.log(`${many.answered} and ${one.answered} answers`);
     t.true(many.answered >= 0.7 * one.answered);
     t.deepEqual([many.failed, one.failed], [0, 0]);
+    t.true(one.lag < 2 * clients, `one client has left a follower ${one.lag} entries behind`);
   });
 }
 
