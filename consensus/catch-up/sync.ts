@@ -73,7 +73,10 @@ export function askIfStalled(state: State): Effect[] {
   const isFirst = lacksOnlyVotes && state.sync.fetchFailures === 0;
   if (leader === undefined || !isFirst) return askOneOf(state, state.validators);
   const followers = state.validators.filter((node) => node !== leader);
-  return askOneOf(state, exchangesCertificates(state, leader) ? followers : [leader]);
+  if (exchangesCertificates(state, leader)) return askOneOf(state, followers);
+  // If the leader withholds the answer too, all other peers have their turns before its next one.
+  state.sync.fetchAttempts = state.validators.filter((node) => node !== state.config.self).indexOf(leader) + 1;
+  return askOneOf(state, [leader]);
 }
 
 /**

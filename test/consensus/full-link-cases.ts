@@ -319,4 +319,12 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
     step(state, { kind: "disconnected", node: 2 as NodeId });
     assert.deepEqual(new Set([1, 2, 3].map(() => nextAsked(state))), new Set([1, 3]));
   },
+  "a follower that has asked its leader in vain asks all other peers before it asks the leader again": () => {
+    for (const leader of [1, 2, 3]) {
+      const state = greetAll(following(leader, leader));
+      step(state, append(state, leader, leader, [1]));
+      const asked = [1, 2, 3].map(() => nextAsked(state));
+      assert.deepEqual([asked[0], new Set(asked).size], [leader, 3]);
+    }
+  },
 };

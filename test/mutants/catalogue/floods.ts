@@ -458,4 +458,20 @@ export const floodMutants: readonly Mutant[] = [
     replace: "earnedMs",
     ...fixed,
   },
+  {
+    name: "fetch-from-leader-twice",
+    breaks: "a follower asks a silent leader again before it has asked all other peers",
+    file: "consensus/catch-up/sync.ts",
+    find: ".indexOf(leader) + 1",
+    replace: ".indexOf(leader)",
+    ...fixed,
+  },
+  {
+    name: "large-commands-to-one-witness",
+    breaks: "a single witness gets all late commands while the others are skipped",
+    file: "client/core/witnesses.ts",
+    find: "needed - witnesses.nodes.length",
+    replace: "1",
+    ...fixed,
+  },
 ];
