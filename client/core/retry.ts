@@ -65,7 +65,7 @@ export type Retry = {
 const lateInRowMax = 4;
 /** The most commands, and bytes of them, that are shown at once. */
 const shownRequestsMax = 256;
-const shownBytesMax = 64 * 1024;
+export const shownBytesMax: number = 64 * 1024;
 /**
  * So many rounds of a silence repeat only the late request, as TCP does: if the cluster is overloaded, more copies make it slower.
  * Later rounds repeat all requests, since that one may never get an answer.

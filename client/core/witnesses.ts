@@ -7,7 +7,7 @@
 import type { NodeId } from "../../wire/types.ts";
 import type { Pending } from "./pending.ts";
 import type { Preference } from "./preference.ts";
-import type { Retry } from "./retry.ts";
+import { type Retry, shownBytesMax } from "./retry.ts";
 
 export type Witnesses = {
   /** Counts all turns so far, skipped ones too. */
@@ -48,20 +48,24 @@ export function dueWitness(
   const waitedMs = pauseMs - Math.max(0, dueAt - now);
   if (latest !== undefined && waitedMs >= retry.limits.lateMs) skippedUntil.set(latest, now + skipFactor * waitedMs);
   if (now < dueAt || nodes.length >= preference.needed) return undefined;
-  nodes.push(nextWitness(witnesses, preference, now));
+  // In a flood, a single witness would get so many copies that it fell behind on a full link. Under any leader, f+1 are good.
+  const turnsMin = pending.bytes > shownBytesMax ? preference.needed - nodes.length : 1;
+  nodes.push(nextWitness(witnesses, preference, turnsMin, now));
   return nodes.at(-1);
 }
 
-/**
- * The next follower in turn that is not a witness yet and is not skipped. The f+1 whose time ends first always keep their turns: so many
- * are good under any leader, and a single one would get so many copies that it fell behind on a full link.
- */
-function nextWitness(witnesses: Witnesses, { connected, chosen, needed }: Preference, now: number): NodeId | undefined {
+/** The next follower in turn that is not a witness yet and is not skipped. The `turnsMin` whose time ends first keep their turns. */
+function nextWitness(
+  witnesses: Witnesses,
+  { connected, chosen }: Preference,
+  turnsMin: number,
+  now: number,
+): NodeId | undefined {
   const others = [...connected].filter((node) => node !== chosen).sort((a, b) => a - b);
   const readyAt = (node: NodeId): number =>
     witnesses.nodes.includes(node) ? Number.POSITIVE_INFINITY : Math.max(now, witnesses.skippedUntil.get(node) ?? now);
   const times = others.map(readyAt).sort((a, b) => a - b);
-  const latest = times.slice(0, needed - witnesses.nodes.length).at(-1) ?? now;
+  const latest = times.slice(0, turnsMin).at(-1) ?? now;
   for (;;) {
     const node = others[witnesses.turn++ % others.length];
     if (node === undefined || readyAt(node) <= latest) return node;

@@ -61,6 +61,17 @@ function sendLarge(id: number, ms: number, crypto: SimCrypto = idealCrypto()): {
   return { client, sentTo };
 }
 
+/** The first witnesses of four late commands, sorted. All followers are skipped, and those with higher ids for longer. */
+function nextWitnesses({ core }: Client): (NodeId | undefined)[] {
+  const { witnesses } = core;
+  for (const node of [1, 2, 3] as NodeId[]) witnesses.skippedUntil.set(node, 10_000 * node);
+  const chosen = [1, 2, 3, 4].map(() => {
+    witnesses.nodes = [];
+    return dueWitness(witnesses, core, 300);
+  });
+  return chosen.toSorted();
+}
+
 /** A validator's sender learns of a new leader, while the client's commands have found no room in its relays. */
 function nameLeader(client: Client, self: NodeId, leader: NodeId): void {
   const { members, crypto } = client;
@@ -174,14 +185,12 @@ export const repeatCases: Readonly<Record<string, () => void>> = {
     assert.deepEqual(dueRequests(retry, pending, 3499).requests, []);
     assert.deepEqual(dueRequests(retry, pending, 3500).requests, [second]);
   },
-  "if all followers were slow witnesses, the f+1 that were the least slow take turns": () => {
-    const { core } = sendLarge(0, 300).client;
-    const { witnesses } = core;
-    for (const node of [1, 2, 3] as NodeId[]) witnesses.skippedUntil.set(node, 10_000 * node);
-    const chosen = [1, 2, 3, 4].map(() => {
-      witnesses.nodes = [];
-      return dueWitness(witnesses, core, 300);
-    });
-    assert.deepEqual(chosen.toSorted(), [1, 1, 2, 2]);
+  "if all followers were slow witnesses, a flood goes to the f+1 that were the least slow": () => {
+    assert.deepEqual(nextWitnesses(sendLarge(0, 300).client), [1, 1, 2, 2]);
+  },
+  "without a flood, only the least slow witness keeps its turn": () => {
+    const { client } = sendLarge(0, 300);
+    dropRequest(client.core.pending, client.core.pending.lastRequest as RequestId);
+    assert.deepEqual(nextWitnesses(client), [1, 1, 1, 1]);
   },
 };
