@@ -19,7 +19,7 @@ export type BulkState = {
   /** The number of answers with entries that each peer was sent. */
   readonly answersTo: Map<NodeId, number>;
   /** The last time in which no parts were passed on to each peer. */
-  readonly partPauses: Map<NodeId, Pause>;
+  partPauses: Map<NodeId, Pause>;
 };
 
 type Pause = { readonly fromMs: number; readonly untilMs: number };
@@ -31,8 +31,8 @@ export function createBulkState(now: () => number, electionTimeoutMs: number): B
 /** To be called when the leader changes. */
 export function endLeadership(state: BulkState, wasOwn: boolean): void {
   if (wasOwn) state.termsLed++;
-  // A faulty leader can cause pauses, which must not hinder the next one.
-  state.partPauses.clear();
+  // A faulty leader can cause pauses, which must not hinder the next one. Parts that are still queued keep the old map.
+  state.partPauses = new Map();
 }
 
 /** Returns undefined for a message that travels with the votes. */

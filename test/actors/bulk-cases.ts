@@ -123,4 +123,12 @@ export const bulkCases: Readonly<Record<string, () => void>> = {
     bench.send({ kind: "leader", leader: 3 as NodeId, clients: [] });
     assert.equal(bench.send(partTo(2)).length, 1);
   },
+  "a part that expires after its leader's term causes no pause": () => {
+    const bench = senderBench();
+    const queued = bench.send(partTo(2));
+    bench.send({ kind: "leader", leader: 3 as NodeId, clients: [] });
+    bench.nowMs += waitMs + 1;
+    assert.deepEqual(staleness(queued), [true]);
+    assert.equal(bench.send(partTo(2)).length, 1);
+  },
 };
