@@ -11,7 +11,7 @@ export type Sync = {
    */
   stalledAt: LogIndex;
   stalledTick: number;
-  /** Number of SYNC requests, so that each goes to another peer, and how many since the last useful answer. */
+  /** Counts turns, so that each SYNC request goes to another peer, and the requests since the last useful answer. */
   fetchAttempts: number;
   fetchFailures: number;
   /** The peer that was asked last, until it answers. */

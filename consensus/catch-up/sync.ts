@@ -73,10 +73,7 @@ export function askIfStalled(state: State): Effect[] {
   const isFirst = lacksOnlyVotes && state.sync.fetchFailures === 0;
   if (leader === undefined || !isFirst) return askOneOf(state, state.validators);
   const followers = state.validators.filter((node) => node !== leader);
-  if (exchangesCertificates(state, leader)) return askOneOf(state, followers);
-  // If the leader withholds the answer too, all other peers have their turns before its next one.
-  state.sync.fetchAttempts = state.validators.filter((node) => node !== state.config.self).indexOf(leader) + 1;
-  return askOneOf(state, [leader]);
+  return askOneOf(state, exchangesCertificates(state, leader) ? followers : [leader]);
 }
 
 /**
@@ -107,7 +104,7 @@ function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
  * One peer after the other. This node may reach few of them, so after a silence it asks the last one that answered. A node that is
  * cut off returns to that one each second time, since the silence may only mean that nothing is new.
  */
-function nextPeer({ sync, config, greetings }: State, nodes: readonly NodeId[]): NodeId | undefined {
+function nextPeer({ sync, config, greetings, validators }: State, nodes: readonly NodeId[]): NodeId | undefined {
   const { source, isCutOff, fetchFailures } = sync;
   if (source !== undefined && sync.isSourceNext && (isCutOff || fetchFailures > 0)) {
     sync.isSourceNext = false;
@@ -118,7 +115,12 @@ function nextPeer({ sync, config, greetings }: State, nodes: readonly NodeId[]):
   // A dead leader has signed the last certificates, and each request to it would cost a whole pause.
   const living = peers.filter((node) => !greetings.has(node) || greetings.get(node) !== undefined);
   const others = living.length > 0 ? living : peers;
-  return others.length > 1 ? others[sync.fetchAttempts++ % others.length] : others[0];
+  // All requests move along one circle of all validators, whichever of them may be asked. Otherwise a silent one would soon come again.
+  const turn = sync.fetchAttempts % validators.length;
+  const circle = [...validators.slice(turn), ...validators.slice(0, turn)];
+  const skipped = circle.findIndex((node) => others.includes(node));
+  sync.fetchAttempts += skipped + 1;
+  return circle[skipped];
 }
 
 function ask(state: State, node: NodeId, fromIndex: LogIndex, want: Point | undefined): Effect[] {

@@ -326,5 +326,9 @@ export const fullLinkCases: Readonly<Record<string, () => void>> = {
       const asked = [1, 2, 3].map(() => nextAsked(state));
       assert.deepEqual([asked[0], new Set(asked).size], [leader, 3]);
     }
+    const state = greetAll(following(2, 2));
+    step(state, append(state, 2, 2, [1]));
+    step(state, { kind: "disconnected", node: 1 as NodeId });
+    assert.deepEqual([nextAsked(state), nextAsked(state)], [2, 3]);
   },
 };
