@@ -111,8 +111,10 @@ for (const direction of ["up", "down"]) {
 for (const nodes of isLongForm ? [4, 10, 16] : [4]) {
   test(`${nodes} nodes on 10 Mbit/s keep to parts`, (t) => {
     const flood = { nodes, linkBitsPerSecond: 10e6, timeoutScale: 4, open: 2048 };
-    const { rate, routes } = routesIn(flood, measuredMs);
-    const cutRate = routesIn({ ...flood, ...alwaysCut }, measuredMs).rate;
+    // With either rule, the rate of four nodes varies by a fifth for seconds at a time.
+    const ms = isLongForm && nodes === 4 ? 2 * measuredMs : measuredMs;
+    const { rate, routes } = routesIn(flood, ms);
+    const cutRate = routesIn({ ...flood, ...alwaysCut }, ms).rate;
     t.log(`${Math.round(rate)} and ${Math.round(cutRate)} commands a second`);
     t.deepEqual(routes, nodes < 7 ? ["whole", "parts"] : ["parts"]);
     t.true(rate >= 0.9 * cutRate);
