@@ -10,6 +10,7 @@ import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
 import type * as receiver from "../../actors/receiver.ts";
+import type { Bulk } from "../../actors/sender/bulk.ts";
 import type * as sender from "../../actors/sender.ts";
 import type { NodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import type { Bounds } from "../../consensus/bounds.ts";
@@ -85,7 +86,7 @@ export type Surroundings = {
   readonly clock?: (node: SimNode) => { readonly time: number; readonly now: number };
   readonly askReader?: (question: Question) => void;
   readonly remember: (durable: Durable) => Durable;
-  readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array, bulk?: sender.Bulk) => void;
+  readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array, bulk?: Bulk) => void;
   readonly reply: (from: NodeId, connection: number, frame: Uint8Array) => void;
   /** The receiver ends a client's connection. */
   readonly close?: (node: SimNode, connection: number) => void;
