@@ -25,14 +25,14 @@ test("a command's result, a refused command, mistyped ones, a batch; one liar of
   t.is(created.status, 200);
   const { request, nodes, ...rest } = jsonIn(created);
   t.deepEqual(rest, {
-    client: 7,
+    client: testClient,
     index: 1,
     ok: true,
     text: 'Created Account: "Acct1"',
     changes: [{ key: "Acct1", before: null, after: "0%1" }],
   });
   t.false((nodes as number[]).includes(4));
-  t.deepEqual(jsonIn(await ask("GET", `/v1/commands/7/${request}`)), jsonIn(created));
+  t.deepEqual(jsonIn(await ask("GET", `/v1/commands/${testClient}/${request}`)), jsonIn(created));
 
   const refused = await post("/v1/commands", '{"command":"CreateAccount Acct1"}');
   t.is(refused.status, 422);
@@ -63,7 +63,7 @@ test("a command's result, a refused command, mistyped ones, a batch; one liar of
     t.is(answer.status, status, body.slice(0, 80));
     t.like(jsonIn(answer), more);
   }
-  t.is((await ask("GET", "/v1/commands/7/1")).status, 404);
+  t.is((await ask("GET", `/v1/commands/${testClient}/1`)).status, 404);
 });
 
 test("a command without agreement goes on: 202 and its address, also over a restart of the gateway", async (t) => {
