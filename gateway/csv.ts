@@ -8,14 +8,16 @@ export type CsvCell = string | bigint | number | boolean | null | { readonly dec
 export function csvOf(lines: CsvCell[][], bom: boolean): string {
   const asItIs = (value: unknown) => ({ value: String(value), escape_formulas: false });
   const object = ({ decimal }: Record<string, unknown>) => asItIs(decimal);
-  const cast = { bigint: asItIs, number: asItIs, boolean: String, object };
+  // Spreadsheets drop zero bytes, and then run a formula that follows one.
+  const string = (text: string): string => text.replaceAll("\0", "␀");
+  const cast = { bigint: asItIs, number: asItIs, boolean: String, object, string };
   return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s|\s$/ });
 }
 
 /** A text that a spreadsheet would run, or one that looks like such a text after `escapeText`. */
 const needsQuote = /^'*[=+\-@\t\r＝＋－＠]/;
 
-/** For files that Juno reads again: `unescapeText` gives exactly the text. */
+/** For files that Juno reads again: `unescapeText` gives exactly the text, unless it has a zero byte. */
 export function escapeText(text: string): string {
   return needsQuote.test(text) ? `'${text}` : text;
 }

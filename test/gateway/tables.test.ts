@@ -131,7 +131,7 @@ test.serial("pages have each row once, by key and by fields, also with keys that
 });
 
 test.serial("CSV keeps texts from running as formulas, and numbers as they are", async (t) => {
-  for (const [n, memo] of ["=1+1", "-2", "@a", 'José;=1\r\n"'].entries())
+  for (const [n, memo] of ["=1+1", "-2", "@a", "\0=70+7", 'José;=1\r\n"'].entries())
     await send("note", { book: "csv", n, memo, amount: -5 });
   const { stdout } = await runJunoHere([
     "contract",
@@ -146,7 +146,7 @@ test.serial("CSV keeps texts from running as formulas, and numbers as they are",
     "--gateway",
     running.url,
   ]);
-  const lines = ["'=1+1", "'-2", "'@a", '"José;=1\r\n"""'].map(
+  const lines = ["'=1+1", "'-2", "'@a", "␀=70+7", '"José;=1\r\n"""'].map(
     (memo, n) => `csv,${n},${memo},-5,2027-01-31T12:00:00.000Z\n`,
   );
   t.is(stdout, `book,n,memo,amount,due\n${lines.join("")}`);
