@@ -143,7 +143,11 @@ const reading = {
     brief: "The decimal mark, if the file is ambiguous",
     optional: true,
   },
-  encoding: optional(encodingOf, "name", "The file's encoding unless it is UTF-8, such as windows-1252 or utf-16"),
+  encoding: optional(
+    encodingOf,
+    "name",
+    "The file's encoding, such as windows-1252; default: UTF-8, or UTF-16 by its mark",
+  ),
   keepReferences: {
     kind: "boolean",
     brief: "Accept references that look like reformatted numbers, such as 1.001",

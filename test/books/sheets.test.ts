@@ -7,6 +7,7 @@ import { currencyOf, readDecimal } from "../../cli/books/sheet/amounts.ts";
 import { readDay } from "../../cli/books/sheet/dates.ts";
 import type { FileOptions } from "../../cli/books/sheet/options.ts";
 import { appendRefused, createRefusedFile } from "../../cli/books/sheet/refused-file.ts";
+import { csvOf, escapeText } from "../../gateway/csv.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import fc from "../properties.ts";
@@ -21,6 +22,7 @@ const german =
 const files: Readonly<Record<string, string | Uint8Array>> = {
   "German, below a heading": german,
   "German, with tabs": german.replaceAll(";", "\t"),
+  "Excel's Unicode text": Buffer.from(`\ufeff${german.replaceAll(";", "\t")}`, "utf16le"),
   "American, with brackets and without repeats": `\ufeffRef,Date,Account,Amount (EUR),Description\n="007",3/4/16,Büro,"1,234.50","Café, ""x"""\n,,Bank,"(1,234.50)",\n8,3/31/16 0:00,Büro,.05,\n,,Bank,(0.05),`,
   "French, sorted by account, from a Mac":
     `sep=;\rPièce;Date;Compte;Montant;Sens;Libellé\r007;4 mars 2016;Büro;1\u202f234,5;D;Café, "x"\r8;31 mars 2016;Büro;0,05;D;\r007;4 mars 2016;Bank;1\u202f234,5;C;\r8;31 mars 2016;Bank;0,05;C;\r`.normalize(
@@ -32,11 +34,11 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
 for (const [name, content] of Object.entries(files))
   test(`it reads: ${name}`, async (t) => t.deepEqual(await read(temporaryFolder(t), content), both));
 
-test("other encodings than UTF-8 are read only if --encoding names them", async (t) => {
+test("without a byte-order mark, other encodings than UTF-8 are read only if --encoding names them", async (t) => {
   const folder = temporaryFolder(t);
   for (const [encoding, bytes, line] of [
     ["windows-1252", Buffer.from(german.replaceAll("€", "\x80"), "latin1"), 4],
-    ["utf-16le", Buffer.from(`\ufeff${german}`, "utf16le"), 1],
+    ["utf-16le", Buffer.from(german, "utf16le"), 1],
     ["utf-16be", Buffer.from(german, "utf16le").swap16(), 1],
   ] as const) {
     t.regex(String(await read(folder, bytes)), new RegExp(`^line ${line}: this line is not UTF-8; .* --encoding`));
@@ -52,6 +54,29 @@ test("other encodings than UTF-8 are read only if --encoding names them", async 
   // The file is read in pieces of 64 KiB, and the first one ends within a line end.
   const long = Buffer.from(`x${"\r\n".repeat(40_000)}\xe9`, "latin1");
   t.regex(String(await read(folder, long)), /^line 40001: /);
+});
+
+test("a byte-order mark of UTF-16 allows no other encoding, and no broken character", async (t) => {
+  const folder = temporaryFolder(t);
+  const marked = Buffer.from(`\ufeff${german}`, "utf16le");
+  t.deepEqual(await read(folder, marked, { encoding: "utf-16le" }), both);
+  t.regex(String(await read(folder, marked, { encoding: "windows-1252" })), /mark of UTF-16LE; remove --encoding/);
+  const broken = Buffer.from(`\ufeff${german.replace("Café", "\ud800")}`, "utf16le");
+  t.regex(String(await read(folder, broken)), /^line 4: this line is not UTF-16LE/);
+});
+
+test("bytes that a legacy encoding turns into control characters are refused", async (t) => {
+  const folder = temporaryFolder(t);
+  const withMemo = (memo: string): string => `id,date,from,to,amount,memo\n1,2016-03-04,A,B,5,${memo}`;
+  for (const [encoding, memo] of [
+    ["euc-kr", "\x8c\x63"],
+    ["iso-8859-2", "\x8akoda"],
+    ["windows-1252", "M\x81ller"],
+  ] as const) {
+    const found = await read(folder, Buffer.from(withMemo(memo), "latin1"), { encoding });
+    t.regex(String(found), new RegExp(`^line 2: this line is not ${encoding.toUpperCase()}; `));
+  }
+  t.like(await read(folder, withMemo("a\x85b")), [{ memo: "a\x85b" }]);
 });
 
 test("flags name columns, notations and encodings", async (t) => {
@@ -282,6 +307,10 @@ test("whatever a country's notation, a file is read exactly or called ambiguous,
     t.deepEqual(await read(folder, content, options as FileOptions), right);
   });
   await fc.assert(holds, seededRuns(100));
+});
+
+test("no exported cell has a zero byte, behind which a spreadsheet would find a formula", (t) => {
+  t.is(csvOf([["\0=70+7", escapeText("\0\0@a"), "=1\0"]], false), "␀=70+7,␀␀@a,'=1␀\n");
 });
 
 test("a file of refused postings runs no formula, and is read back exactly", async (t) => {

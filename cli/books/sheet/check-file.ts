@@ -10,7 +10,7 @@ import { spellingKey } from "../references.ts";
 import { currencyOf, type DecimalMark } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
 import { hasFreeText, moneyInByTitles, positionsOf } from "./columns.ts";
-import { checkEncoding, decoded } from "./decode.ts";
+import { decoded, encodingOf } from "./decode.ts";
 import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
 import { flawOfAccount } from "./read-row.ts";
@@ -94,8 +94,7 @@ async function checkCopy(
   { code, decimals, accounts }: Target,
   options: FileOptions,
 ): Promise<CheckedFile | undefined> {
-  const { encoding = "utf-8" } = options;
-  checkEncoding(staging.bytes, encoding);
+  const encoding = encodingOf(staging.bytes, options.encoding);
   const text = () => decoded(staging.bytes, encoding);
   const currency = currencyOf(code);
   const table = await findTable(text, { options, currency });
