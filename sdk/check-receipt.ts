@@ -69,6 +69,10 @@ export type Verified = Outcome &
     readonly repeat?: true;
   };
 
+export const noReceiptText = "not a receipt of version 1 or 2";
+export const proofOnlyText =
+  "it does not show the command's result; checkProof(genesis, receipt) checks that the entry is in the log";
+
 type Agreed = Pick<Verified, "index" | "nodes" | "trust"> & { readonly outcome: Uint8Array };
 
 /**
@@ -81,18 +85,14 @@ export function checkReceipt(
   called?: ModuleInterface,
 ): Checked<Verified> {
   try {
-    if (receipt.version !== 1 && receipt.version !== 2) return refuse("not a receipt of version 1 or 2");
+    if (receipt.version !== 1 && receipt.version !== 2) return refuse(noReceiptText);
     const members =
       receipt.version === 2 && receipt.proofs !== undefined
         ? membersByProofs(genesis, receipt.proofs)
         : membersOf(genesis, receipt.changes);
     if (!members.ok) return members;
     if (receipt.version === 2)
-      return "proof" in receipt
-        ? refuse(
-            "it does not show the command's result; checkProof(genesis, receipt) checks that the entry is in the log",
-          )
-        : pastResultOf(members.value, receipt, called);
+      return "proof" in receipt ? refuse(proofOnlyText) : pastResultOf(members.value, receipt, called);
     const agreed = agreementOf(members.value, receipt.answers);
     if (!agreed.ok) return agreed;
     const question = base64.decode(receipt.question);

@@ -16,8 +16,8 @@ type Trusted = { readonly genesis: GenesisFile; readonly configurationFile: stri
 
 export function readTrusted(flags: TrustFlags): Checked<Trusted> {
   const genesisFile = flags.genesis ?? join(flags.dir, "genesis.json");
-  const founding = readGenesisFile(genesisFile);
-  if (!founding.ok) return { ok: false, reason: `${founding.reason}; --genesis names your own copy` };
+  const founding = readGenesisFile(genesisFile, "name your own copy with --genesis");
+  if (!founding.ok) return founding;
   const { clusterId } = founding.value;
   const genesis: GenesisFile = JSON.parse(renderGenesis(founding.value.genesis));
   const named = [flags.configuration ?? [], [configurationIn(dirname(genesisFile))].filter(existsSync)].flat();

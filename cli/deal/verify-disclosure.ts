@@ -23,16 +23,17 @@ import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { paymentLine, resultLines } from "./use-deal.ts";
 
 type Options = {
-  readonly file: string;
   readonly genesis: GenesisFile;
   readonly output: OutputForm;
   readonly save?: string;
   readonly called: ModuleInterface | undefined;
+  /** Reports why the disclosure is not valid. */
+  readonly refuse: (reason: string) => void;
 };
 
 export function verifyDisclosure(context: Context, disclosure: Disclosure, options: Options): void {
   const flaw = flawOrPrint(context, disclosure, options);
-  if (flaw !== undefined) fail(context, exitCodes.verification, `${options.file}: NOT VALID: ${flaw}`);
+  if (flaw !== undefined) options.refuse(flaw);
 }
 
 /** Prints a valid disclosure, or returns why it is not valid. */

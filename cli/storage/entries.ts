@@ -1,5 +1,6 @@
 /** `juno entries`: lists the commands in the log with their times and results, from a gateway. */
 
+import { commandLine } from "../../config/juno-command.ts";
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import { entriesPerPageMax, pageBytesMax } from "../../gateway/limits.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
@@ -13,7 +14,7 @@ import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
-import { type GatewayFlags, gatewayOf, isGone, stopOf, Unavailable } from "../with-gateway.ts";
+import { Behind, type GatewayFlags, gatewayOf, isGone, stopOf, Unavailable } from "../with-gateway.ts";
 
 export type EntriesFlags = GatewayFlags & {
   readonly from?: number;
@@ -63,11 +64,15 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
 }
 
-function remedyOf(error: unknown, { since, until }: EntriesFlags): string {
+function remedyOf(error: unknown, { since, until, stale }: EntriesFlags): string {
   if (isGone(error)) return "; start there with --from, or ask another gateway";
+  if (error instanceof Behind && stale)
+    return `; try again later. If the validators stay down, ${commandLine("gateway", "offline")} serves a node's ledger`;
   const cause = error instanceof Unavailable ? error.cause : undefined;
   const lacksTimes = cause instanceof GatewayError && cause.code === "no-quorum";
-  return lacksTimes && (since ?? until) === undefined ? "; add --stale to list them without" : "";
+  if (!lacksTimes) return "";
+  if ((since ?? until) === undefined) return "; add --stale to list them without";
+  return "; give an earlier --until, or list them without times: use --stale and --from instead of --since and --until";
 }
 
 /** Gives the texts of a contract's entry dates, members' names and decimals. */

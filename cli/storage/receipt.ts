@@ -19,7 +19,7 @@ export async function printReceipt(context: Context, gateway: Gateway, index: nu
     const found = await gateway.json<EntryReceipt>(`/v1/entries/${index}/receipt`);
     if ("proof" in found) {
       const why = "validators report no result before rules 4, nor of their own latest reports";
-      const instead = `/v1/entries/${index}/proof shows only that it is in the log`;
+      const instead = `${commandLine("audit")} of a node's ledger checks only that it is in the log`;
       return fail(context, exitCodes.failed, `no receipt for entry ${index}: ${why}; ${instead}`);
     }
     stdout.write(`${JSON.stringify(found)}\n`);

@@ -5,6 +5,7 @@ import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { disclosureFileBytesMax } from "../../deals/limits.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
@@ -12,7 +13,14 @@ import { namesFor, withMemberNames } from "../../hopper/json/member-names.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { type Disclosure, isDisclosure } from "../../sdk/check-disclosure.ts";
 import { senderOf } from "../../sdk/check-proof.ts";
-import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
+import {
+  checkReceipt,
+  type EntryReceipt,
+  noReceiptText,
+  proofOnlyText,
+  type Receipt,
+  type Verified,
+} from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type ListedMember, membersAfter } from "../../sdk/named-members.ts";
 import {
@@ -45,22 +53,17 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
   const { genesis, configurationFile } = trusted.value;
   const receipt = readReceipt(this, file);
   if (receipt === undefined) return;
+  const refuse = (reason: string): void =>
+    fail(this, exitCodes.verification, `${file}: NOT VALID: ${withRemedy(reason, genesis)}`);
   if (isDisclosure(receipt)) {
     const called = interfaceFor(flags.with);
     if (called?.ok === false) return fail(this, exitCodes.usage, called.reason);
     const { verifyDisclosure } = await import("../deal/verify-disclosure.ts");
-    return verifyDisclosure(this, receipt, { ...flags, file, genesis, called: called?.value });
+    return verifyDisclosure(this, receipt, { ...flags, genesis, called: called?.value, refuse });
   }
   if (flags.save !== undefined) return fail(this, exitCodes.usage, `--save: ${file} is not a disclosure of a deal`);
   const checked = checkReceipt(genesis, receipt);
-  if (!checked.ok) {
-    const isEarlier = genesis.origin !== undefined && /this cluster|another cluster/.test(checked.reason);
-    const advice = isEarlier
-      ? `. For an entry up to ${genesis.origin?.index}, name the genesis from before the recovery with --genesis`
-      : "";
-    fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}${advice}`);
-    return;
-  }
+  if (!checked.ok) return refuse(checked.reason);
   const called = interfaceFor(flags.with, checked.value.call?.module);
   if (called?.ok === false) {
     fail(this, exitCodes.usage, called.reason);
@@ -79,6 +82,17 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
     renderItems(flags.output, [verified], () => describe(genesis, configurationFile, verified, reader)),
   );
   if (!verified.ok) fail(this, exitCodes.failed, `${file} is valid, but shows no success: ${visible(verified.text)}`);
+}
+
+/** The reasons come from the library, whose remedies are functions. A forged or changed file has no remedy. */
+function withRemedy(reason: string, { origin }: GenesisFile): string {
+  const another = `${commandLine("receipt", "INDEX")} gets the receipt of a command from a gateway`;
+  if (reason === proofOnlyText)
+    return `it does not show the command's result, only a proof of its entry. ${another}, unless it is from before rules 4`;
+  if (reason === noReceiptText) return `${reason}. ${another}`;
+  if (!/this cluster|another cluster/.test(reason)) return reason;
+  const earlier = origin && `. For an entry up to ${origin.index}, that is the genesis from before the recovery`;
+  return `${reason}. Name your own copy of its cluster's genesis with --genesis${earlier ?? ""}`;
 }
 
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */

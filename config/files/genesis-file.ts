@@ -28,14 +28,14 @@ const groups = ["validators", "clients", "admins"] as const;
 let lastRead: { readonly text: string; readonly parsed: Checked<Founding> } | undefined;
 
 /** Reads and checks the file; a reason says where the mistake is and how to correct it. */
-export function readGenesisFile(path: string): Checked<Founding> {
+export function readGenesisFile(path: string, otherWay = "correct [node] genesis"): Checked<Founding> {
   let text: string;
   try {
     text = readTextFile(path);
   } catch (error) {
     return {
       ok: false,
-      reason: unreadable(error, path, "copy the cluster's genesis.json there, or correct [node] genesis"),
+      reason: unreadable(error, path, `copy the cluster's genesis.json there, or ${otherWay}`),
     };
   }
   if (lastRead?.text !== text) lastRead = { text, parsed: parseGenesis(text) };

@@ -16,6 +16,7 @@ import { seal } from "../../wire/signature-input.ts";
 import type { NodeId } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";
 import { makeCluster, oneThread } from "./cluster-processes.ts";
 
@@ -102,7 +103,17 @@ test.serial("juno verify shows a call with its result, and a balance", async (t)
   const { proof, changes } = readJson("no.json");
   writeFileSync(at("proof.json"), JSON.stringify({ version: 2, proof, changes }));
   await t.throwsAsync(juno("verify", at("proof.json")), {
-    message: /^exit code 5: .*does not show the command's result/,
+    message: /^exit code 5: .*does not show the command's result, only a proof of its entry\. .*juno\S* receipt INDEX/,
+  });
+  writeFileSync(at("bare.json"), JSON.stringify(proof));
+  await t.throwsAsync(juno("verify", at("bare.json")), { message: /^exit code 5: .*not a receipt.* receipt INDEX/ });
+  const strangers = join(temporaryFolder(t), "genesis.json");
+  writeFileSync(strangers, renderGenesis({ ...founding.genesis, name: "strangers" }));
+  await t.throwsAsync(juno("verify", at("first-call.json"), "--genesis", strangers), {
+    message: /^exit code 5: .*of this cluster\. Name .* genesis with --genesis$/m,
+  });
+  await t.throwsAsync(juno("verify", at("first-call.json"), "--genesis", at("none.json")), {
+    message: /^exit code 2: .*there, or name your own copy with --genesis$/m,
   });
   writeFileSync(at("false.json"), JSON.stringify({ ...readJson("first-query.json"), question: btoa("std/money\n7") }));
   await t.throwsAsync(juno("verify", at("false.json")), { message: /^exit code 5: .*another question/ });

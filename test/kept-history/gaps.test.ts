@@ -130,7 +130,19 @@ test.serial("an auditor lists a backup whose last commands have no time, and is 
   t.is(listed.at(-1).index, entries[0].index);
   t.truthy(listed.find(({ index }) => index === early.index).time);
   t.regex(stderr, /^warning: the entries after \d+ have no time/);
-  t.regex((await juno(1, "entries", "--gateway", url, "--since", "2016-01-01")).stderr, /select by index/);
+  const period = ["entries", "--gateway", url, "--stale", "--since", "2016-01-01"];
+  t.regex((await juno(1, ...period)).stderr, /select by index.* earlier --until.* --stale and --from instead/);
+  await juno(0, ...period, "--until", "2016-01-02");
+  const byIndex = await juno(0, "entries", "--gateway", url, "--stale", `--from=${entries[0].index}`);
+  t.regex(byIndex.stdout, /no time {2}ObserveAccounts/);
+});
+
+test.serial("a stale listing names another way if its gateway has started without validators", async (t) => {
+  const site = await openSite(t, [{}]);
+  await site.cluster.end(0, "SIGTERM");
+  await startGateway(site);
+  const { stderr } = await juno(4, "entries", "--stale", "--since", "2016-01-01", "--dir", at(site, ""));
+  t.regex(stderr, /too few validators have answered; .* gateway offline serves/);
 });
 
 test.serial("archives and backups fill a running gateway's gap, and serve an auditor without any node", async (t) => {
