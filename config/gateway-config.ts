@@ -1,5 +1,6 @@
 /** The gateway's configuration: where it answers HTTP, whose key it signs with, and where the nodes report their health. */
 import { hash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Checked } from "../wire/types.ts";
 import { unreadable } from "./files/because.ts";
@@ -84,6 +85,11 @@ export function tokenHash(token: string): string {
 /** The folder with the cards of a gateway's private deals. They belong to its client, whose config.toml this is. */
 export function dealFolderOf(clientConfig: string): string {
   return join(dirname(clientConfig), "deals");
+}
+
+/** Deals are on once the party has made its own card. */
+export function hasDeals(clientConfig: string): boolean {
+  return existsSync(join(dealFolderOf(clientConfig), "own"));
 }
 
 /** The scope itself, or `call` for that of a module or a command. Undefined for any other text, such as `read:calendar`. */

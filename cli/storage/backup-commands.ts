@@ -75,6 +75,12 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
         variadic: true,
         brief: "A version that replays the old log, or HASH=FILE to replace one; repeat it for each",
       },
+      onlyNamed: {
+        kind: "boolean",
+        brief:
+          "Read only the named sources, and give up the later commands of the nodes and gateways next to the genesis",
+        optional: true,
+      },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
       tls: {
@@ -103,7 +109,14 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
     brief: briefs.recover,
     customUsage: [
       { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
-      { input: "monday.sqlite --genesis juno-data/genesis.json --dir restored", brief: "from a backup alone" },
+      {
+        input: "monday.sqlite --genesis juno-data/genesis.json --dir restored",
+        brief: "from a backup, and any later commands next to the genesis",
+      },
+      {
+        input: "monday.sqlite --only-named --genesis juno-data/genesis.json --dir monday",
+        brief: "back to the backup",
+      },
     ],
     fullDescription:
       "Keeps the last log entry, the state, the clients and the admins, and creates new validators. Changes nothing in the old folders.\n" +

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { clusterPortsWarning } from "../../cluster/ops/init/ports-warning.ts";
+import { clusterPortsWarning, listenersOf } from "../../cluster/ops/init/ports-warning.ts";
 import { findOldCluster, type OldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
@@ -15,7 +15,9 @@ import {
   replacementLines,
 } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { hasDeals } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
@@ -37,6 +39,7 @@ import { createProgress } from "../progress.ts";
 
 export type RecoverFlags = Omit<FoundingFlags, "clients"> &
   Omit<MemberChoices, "nodes"> & {
+    readonly onlyNamed?: boolean;
     readonly writable?: boolean;
     readonly tls?: boolean;
     readonly hosts?: readonly string[];
@@ -48,7 +51,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   const { stdout, stderr, env } = this.process;
   const found = findOldCluster(paths, flags.genesis, env);
   if (!found.ok) return fail(this, exitCodes.usage, found.reason);
-  const old = withNearbyCopies(found.value);
+  const old = flags.onlyNamed || hasSeenFork(found.value) ? found.value : withNearbyCopies(found.value);
   const application = await loadApplications(old.genesis, flags);
   if (!application.ok) return fail(this, exitCodes.usage, application.reason);
   const progress = createProgress(stderr, "entries");
@@ -76,41 +79,75 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   );
   // The successor's own part of the history begins with its module.
   if (application.value !== undefined) await loadApplication(application.value);
-  stdout.write(`${(await carryHistory(this, old, made.value)).join("\n")}\n`);
-  stderr.write(clusterPortsWarning(made.value.layout));
+  const { layout } = made.value;
+  const files = gatewayFiles(old, made.value);
+  const lines = [
+    `carried over: the state, with ${layout.application ? "the application's data" : "all contracts and balances"}, and the members`,
+    ...files.map(({ what, isCarried }) => `${isCarried ? "" : "NOT "}carried over: the gateway's ${what}`),
+    ...(await carryHistory(this, old, made.value)),
+    ...addresses(layout, flags.hosts),
+  ];
+  stdout.write(`${lines.join("\n")}\n`);
+  stderr.write(clusterPortsWarning(layout));
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
   if (made.value.lost.length > 0) this.process.exitCode = exitCodes.failed;
+  for (const { loss } of files) if (loss !== undefined) fail(this, exitCodes.failed, loss);
 }
 
 /** After a fork there are two logs, so only the named sources count: they are the operator's choice between them. */
+function hasSeenFork({ nearby }: OldCluster): boolean {
+  return nearby.replicas.some((data) => markOf(data, "forked") !== undefined);
+}
+
 function withNearbyCopies(old: OldCluster): OldCluster {
   const { nearby, ledgers } = old;
-  if (nearby.replicas.some((data) => markOf(data, "forked") !== undefined)) return old;
   const archives = [...new Set([...old.archives, ...nearby.archives])].filter((file) => !ledgers.includes(file));
   return { ...old, archives, replicas: [...new Set([...old.replicas, ...nearby.replicas])] };
 }
 
-/** A damaged file does not prevent the recovery. */
+/** A missing or damaged file does not prevent the recovery. */
 function copyGatewayKeys(from: string, to: string, index: number, warn: (text: string) => void): void {
-  const unlessDamaged = (file: string, consequence: string, copy: () => void): void => {
+  const unlessDamaged = (file: string, copy: () => void): void => {
     try {
-      copy();
+      if (existsSync(file)) copy();
     } catch (error) {
       if (!isDamage(error)) throw error;
-      warn(`${file} is damaged: ${consequence}. If you have a backup, put it in that file's place and recover again`);
+      warn(`${file} is damaged`);
     }
   };
-  const [deals, keys, repeats] = [dealsFileIn(from), keysFileIn(from), "a repeated request takes effect again"];
-  if (existsSync(deals))
-    unlessDamaged(deals, `${commandLine("deal", "restore")} gets only the deals that partners have`, () =>
-      backUpDeals(from, dealsFileIn(to)),
-    );
-  if (!existsSync(keys)) warn(`${keys} is missing: ${repeats}`);
-  else
-    unlessDamaged(keys, repeats, () => {
-      const lost = carryKeysOver(from, to, index);
-      if (lost > 0) warn(`the log lacks ${lost} of the commands that the gateway answered: callers can repeat them`);
-    });
+  unlessDamaged(dealsFileIn(from), () => backUpDeals(from, dealsFileIn(to)));
+  unlessDamaged(keysFileIn(from), () => {
+    const lost = carryKeysOver(from, to, index);
+    if (lost > 0) warn(`the log lacks ${lost} of the commands that the gateway answered: callers can repeat them`);
+  });
+}
+
+/** A file of the old gateway that the ledger cannot replace. `loss` is set if the successor needs the file and lacks it. */
+type GatewayFile = { readonly what: string; readonly isCarried: boolean; readonly loss: string | undefined };
+
+function gatewayFiles({ gateway }: OldCluster, { layout, senders }: Recovered): GatewayFile[] {
+  if (gateway === undefined) return [];
+  const { data, client } = gateway.config.gateway;
+  const check = (what: string, fileIn: typeof keysFileIn, isNeeded: boolean, ifLost: string): GatewayFile => {
+    const isCarried = existsSync(fileIn(gatewayDataOf(layout)));
+    const remedy = existsSync(layout.gateway)
+      ? `put the file or its backup at ${fileIn(data)}`
+      : `put the key of the gateway's client into ${dirname(client)}, do not name that client with --without`;
+    const loss = `The successor lacks the gateway's ${what}. Before you start it, ${remedy}, and recover again into another folder. ${ifLost}`;
+    return { what, isCarried, loss: isNeeded && !isCarried ? loss : undefined };
+  };
+  const repeats = "Otherwise a repeated request pays again, so callers must first look for their commands in the log.";
+  const restore = `Otherwise ${commandLine("deal", "restore")} gets only the deals that partners have.`;
+  const isParty = hasDeals(client) || existsSync(dealsFileIn(data));
+  return [
+    // If the gateway's client has no command in the log, no request can take effect twice.
+    check("idempotency keys", keysFileIn, senders.has(gateway.client), repeats),
+    ...(isParty ? [check("private deals", dealsFileIn, true, restore)] : []),
+  ];
+}
+
+function gatewayDataOf({ gateway }: ClusterLayout): string {
+  return join(dirname(gateway), "data");
 }
 
 /** Loads the module that replays the old log, and returns that of the successor. */
@@ -135,7 +172,6 @@ async function loadApplications(
 
 /** Gives the successor's gateway the earlier entries, and says what carries over. The cluster is complete without them. */
 async function carryHistory(context: Context, old: OldCluster, { layout, index }: Recovered): Promise<string[]> {
-  const state = `carried over: the state, with ${layout.application ? "the application's data" : "all contracts and balances"}, and the members`;
   const advice = commandLine(
     "gateway",
     "import",
@@ -148,16 +184,10 @@ async function carryHistory(context: Context, old: OldCluster, { layout, index }
   const without = (what: string): string => `NOT carried over: ${what}. To add them: ${advice}`;
   const founding = readGenesisFile(layout.genesis);
   if (old.gateway === undefined || !existsSync(layout.gateway) || !founding.ok)
-    return [state, without("earlier statements and receipts, since there is no gateway")];
-  const [data, cluster] = [join(dirname(layout.gateway), "data"), clusterIdOf(sha256, old.genesis)];
+    return [without("earlier statements and receipts, since there is no gateway")];
+  const [data, cluster] = [gatewayDataOf(layout), clusterIdOf(sha256, old.genesis)];
   const { data: own, keepEntries = 0 } = old.gateway.config.gateway;
-  const lines = [
-    state,
-    `${existsSync(keysFileIn(data)) ? "" : "NOT "}carried over: the gateway's idempotency keys`,
-    ...(existsSync(dealsFileIn(own))
-      ? [`${existsSync(dealsFileIn(data)) ? "" : "NOT "}carried over: the gateway's private deals`]
-      : []),
-  ];
+  const lines: string[] = [];
   try {
     for (const from of new Set([own, ...old.replicas])) copyHistory(from, data, cluster);
     const { lacked } = await runImport(context, {
@@ -194,6 +224,14 @@ function summary({ layout, index, commitIndex, validators, needed, missing, lost
         : `COMMANDS MAY BE LOST: ${validators} of the ${needed} validators that would show every answered command`,
     ...(missing.length === 0 ? [] : [`no source has a sound copy of ${spansText(missing)}`]),
   ];
+}
+
+function addresses(layout: ClusterLayout, hosts: readonly string[] = []): string[] {
+  const lines = listenersOf(layout).map(({ name, urls }, i) => {
+    const settings = Object.entries(urls).map(([setting, url]) => `${setting} ${url}`);
+    return `  ${name}${hosts[i] === undefined ? "" : ` on ${hosts[i].trim()}`}: ${settings.join(", ")}`;
+  });
+  return ["addresses; for other ports, recover with --base-port:", ...lines];
 }
 
 function keysInForce({ layout, configuration }: Recovered): string[] {

@@ -1,11 +1,10 @@
 /** Loads the code of private deals (deals/, gateway/deals/) once the gateway's client has a card. A gateway without one loads none of it. */
-import { existsSync } from "node:fs";
 import type { IncomingHttpHeaders } from "node:http";
 import { join } from "node:path";
 import { bearerOf, hasToken, readTokenFile } from "../../cluster/http/guards.ts";
 import { healthOf } from "../../cluster/status/health.ts";
 import { because } from "../../config/files/because.ts";
-import { dealFolderOf } from "../../config/gateway-config.ts";
+import { dealFolderOf, hasDeals } from "../../config/gateway-config.ts";
 import type { Identity } from "../../config/identity.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Caller, nobody } from "../callers/callers.ts";
@@ -57,7 +56,7 @@ export function linkDeals(parts: DealParts): DealsLink {
   };
   const running: DealsLink["running"] = () => {
     const isDue = started === undefined || performance.now() > retryAt;
-    if (isDue && !isClosed && existsSync(join(folder, "own"))) started = start();
+    if (isDue && !isClosed && hasDeals(parts.client)) started = start();
     return started;
   };
   void running();

@@ -38,7 +38,7 @@ export function historyToContinue(survivors: readonly Survivor[]): Checked<Histo
   if (other === undefined) return { ok: true, value: history };
   const reason =
     `${other.file} and ${history.source.file} have committed different entries at index ${committedIn(other).index}: more than f ` +
-    "validators lied, and only a person can choose; leave one of the two out, and move its folder away from the genesis";
+    "validators lied, and only a person can choose; name only the sources of one log, and add --only-named";
   return { ok: false, reason };
 }
 

@@ -536,11 +536,9 @@ test.serial(
       ...[0, 1, 2].map((id) => cluster.end(id, "SIGKILL")),
     ]);
 
-    for (const copy of ["north/data", "gateway/data/results.sqlite"])
-      rmSync(join(north.dir, copy), { recursive: true });
     const dir = join(root, "successor/north");
     const places = ["--genesis", join(north.dir, "genesis.json"), "--dir", dir, "--base-port", "0"];
-    const recovered = await runJunoHere(["recover", backup, "-n", "1", "--threads", "1", ...places]);
+    const recovered = await runJunoHere(["recover", backup, "--only-named", "-n", "1", "--threads", "1", ...places]);
     t.is(recovered.code, 0, recovered.stderr);
     const successor = clusterOf(accepted(findCluster(dir)));
     const newNorth = organisation(join(root, "successor"), "north", north.address);

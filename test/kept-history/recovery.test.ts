@@ -43,7 +43,9 @@ test.serial("a recovery takes the sound parts of a damaged store and a backup, a
 
   mkdirSync(at(site, "gateway/data"), { recursive: true });
   for (const name of ["keys", "deals"]) writeFileSync(at(site, `gateway/data/${name}.sqlite`), "text".repeat(2000));
-  const alone = await recover(site, node);
+  // The gateway has never run, so its idempotency keys are not missed.
+  const alone = await recoverWith(1, site, node);
+  t.notRegex(alone.stderr, /lacks the gateway's idempotency keys/);
   t.regex(
     alone.stdout,
     new RegExp(`every command that was answered.*\nno source has a sound copy of entr.* ${early.index}\\b`),
@@ -52,6 +54,7 @@ test.serial("a recovery takes the sound parts of a damaged store and a backup, a
   t.regex(alone.stdout, /^NOT carried over: .*idempotency keys\nNOT carried over: .*private deals$/m);
   t.regex(alone.stderr, /deals.sqlite is damaged.*keys.sqlite is damaged/s);
 
+  rmSync(join(node, "../gateway/data/deals.sqlite"));
   const both = await recover(site, node, backup);
   t.regex(both.stdout, /^carried over: the statements and receipts of entries 1 to \d+$/m);
   t.notRegex(both.stdout, /no source has|LOST/);

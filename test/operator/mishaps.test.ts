@@ -172,8 +172,8 @@ test.serial("a successor from an old backup keeps settings, revocations and idem
   writeSetting(machines, "node0", "keepEntries", 77);
   const [old, dir] = [gather(machines, ["node0", "client0", gatewayClient, "gateway"]), newFolder(machines)];
   rmSync(join(old, "admin0/key.pem"));
-  for (const copy of ["node0/data", "gateway/data/results.sqlite"]) rmSync(join(old, copy), { recursive: true });
-  const recover = ["recover", backup, "--genesis", join(old, "genesis.json"), "-n", "1", "--base-port", "0"];
+  const source = [backup, "--only-named", "--genesis", join(old, "genesis.json")];
+  const recover = ["recover", ...source, "-n", "1", "--base-port", "0"];
   t.regex((await juno(dir, recover, 1)).stderr, /keeping it read-only needs an admin's key/);
   t.regex((await juno(dir, [...recover, "--without", "shp"], 1)).stderr, /no client or admin is called "shp"/);
   const { stdout, stderr } = await juno(dir, [...recover, "--admins", "1", "--without", "shop"]);

@@ -1,5 +1,5 @@
 /** Follows the pages on quotas, backups, history, monitoring, callers, deploying and recovery, with one node that prunes and its gateway. */
-import { existsSync, globSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
@@ -175,7 +175,11 @@ test.serial("recovers from a backup and the saved folders", async (t) => {
   for (const data of globSync(join(site.folder, "juno-data/*/data"))) rmSync(data, { recursive: true });
   bring(reader, site, "monday.sqlite");
   t.regex(await run(site, "juno recover monday.sqlite --dir bare"), /^warning: .* recover again with --genesis/m);
+  bring(reader, site, "keys-monday.sqlite");
+  mkdirSync(join(site.folder, "juno-data/gateway/data"));
+  renameSync(join(site.folder, "keys-monday.sqlite"), join(site.folder, "juno-data/gateway/data/keys.sqlite"));
   await followSection(t, site, ["recovery.md", "From a backup"]);
+  await followSection(t, site, ["recovery.md", "Back to a backup"]);
   for (const file of ["admin0/key.pem", "client0/key.pem", "gateway/config.toml"])
     t.true(existsSync(join(site.folder, "successor", file)), file);
   t.regex(read(site, "successor/node0/config.toml"), /^keepEntries = 10$/m);

@@ -74,7 +74,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "gateway/{oidc,other-cluster,reads,shared-signer,tables,typed-calls,wishes}",
       "gateway/console/{console,explorer,once,reasons,token-form}",
       "history/history",
-      "kept-history/{gaps,generated,recovery}",
+      "kept-history/{back-to-backup,gaps,generated,recovery}",
       "pages/clients",
       "sdk/ledger",
     ],

@@ -1,6 +1,7 @@
 /** Warns of ports that a cluster's own outgoing connections can take before a node listens there. */
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../../config/gateway-config.ts";
+import { httpOff } from "../../../config/http-address.ts";
 import { readNodeConfig } from "../../../config/node-config.ts";
 import type { Environment } from "../../../config/settings/layers.ts";
 import {
@@ -28,10 +29,21 @@ export function portsWarning(urls: readonly string[], outgoing: OutgoingPorts = 
 
 /** The same for all nodes of a folder, and its gateway. */
 export function clusterPortsWarning(layout: ClusterLayout, env: Environment = {}): string {
-  const gateway = readGatewayConfig(layout.gateway, env, {});
-  const listens = layout.nodes
+  return portsWarning(listenersOf(layout, env).flatMap(({ urls }) => Object.values(urls)));
+}
+
+/** `urls` has each address under the name of its setting. */
+type Listener = { readonly name: string; readonly urls: Readonly<Record<string, string>> };
+
+/** The nodes of a folder, and then its gateway. */
+export function listenersOf(layout: ClusterLayout, env: Environment = {}): readonly Listener[] {
+  const nodes = layout.nodes
     .map(({ config }) => readNodeConfig(config, env, {}))
     .filter((config) => config.ok)
-    .flatMap(({ value: { listen } }) => [listen.peers, listen.clients, listen.http ?? ""]);
-  return portsWarning(gateway.ok ? [...listens, gateway.value.gateway.listen] : listens);
+    .map(({ value: { node, listen } }) => ({
+      name: node.name,
+      urls: { peers: listen.peers, clients: listen.clients, http: listen.http ?? httpOff },
+    }));
+  const gateway = readGatewayConfig(layout.gateway, env, {});
+  return gateway.ok ? [...nodes, { name: "gateway", urls: { listen: gateway.value.gateway.listen } }] : nodes;
 }

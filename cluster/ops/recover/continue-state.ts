@@ -23,6 +23,8 @@ export type ContinuedState = Disposable & {
   readonly end: ChainPoint;
   /** The old cluster's configuration after the last entry. */
   readonly configuration: Configuration;
+  /** The ids of the clients that have sent commands. */
+  readonly senders: ReadonlySet<number>;
   readonly snapshot: () => Uint8Array;
   /** Writes the state for members of a successor; resolves with the snapshot's root. */
   readonly write: (checkpointFile: string, successor: Configuration) => Promise<Digest>;
@@ -55,6 +57,7 @@ export function continueState(options: Options): ContinuedState | undefined {
   return {
     end: { index: log.last, hash: logHash },
     configuration: machine.configuration(),
+    senders: new Set(state.clients.keys()),
     snapshot: machine.snapshot,
     write: (file, successor) => writeState(state, machine, { file, successor, logHash }),
     [Symbol.dispose]: spill.close,

@@ -20,12 +20,14 @@ type Options = Trust & {
   readonly ledgers: readonly string[];
   /** Archives, and the stores of nodes that were not named. One that is damaged or of another cluster only causes a warning. */
   readonly archives: readonly string[];
+  /** The files next to the genesis. Their nodes must have stopped, even if their logs are left out. */
+  readonly nearby?: { readonly archives: readonly string[] };
   readonly onWarning?: (text: string) => void;
 };
 
 /** Throws an error of one line if a ledger is missing, in use, or another cluster's. `opened` closes them. */
 export function openOldSources(options: Options, opened: DisposableStack): OldSources {
-  const { genesis, verify, ledgers, archives, onWarning = () => undefined } = options;
+  const { genesis, verify, ledgers, archives, nearby, onWarning = () => undefined } = options;
   const [survivors, copies, folders]: [Survivor[], LogCopy[], StateFolder[]] = [[], [], []];
   const openCopy = (file: string): LogCopy | undefined => {
     const copy = openLogCopy(file, options);
@@ -47,12 +49,15 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
     isDamaged = true;
     onWarning(`${whole.reason.split(";")[0]}; ${copy === undefined ? "it is not used" : "its sound parts are used"}`);
   }
-  for (const file of archives.filter((one) => !ledgers.includes(one))) {
+  const wanted = new Set(archives);
+  for (const file of wanted.union(new Set(nearby?.archives)).difference(new Set(ledgers))) {
     // A store's lock can cover answered commands whose commit certificate no disk has.
     const store = isStoreFile(file) ? openSurvivor(file, genesis, verify, "end") : undefined;
     // A node that still runs could answer commands that the successor lacks.
     if (store?.ok === false && store.reason.endsWith(inUseText)) throw new Error(store.reason);
-    if (store?.ok) survivors.push(opened.adopt(store.value, ({ close }) => close()));
+    if (store?.ok) opened.defer(store.value.close);
+    if (!wanted.has(file)) continue;
+    if (store?.ok) survivors.push(store.value);
     const copy = store?.ok ? copyIn(store.value.db, store.value.file, options) : openCopy(file);
     if (copy === undefined) onWarning(`${file} is damaged or another cluster's; it is not used`);
     else copies.push(copy);

@@ -71,6 +71,7 @@ export type Recovered = {
   /** The number of validators whose ledgers were read, and how many honest ones show every commit. */
   readonly validators: number;
   readonly needed: number;
+  readonly senders: ContinuedState["senders"];
 };
 
 export async function recoverCluster(
@@ -90,7 +91,7 @@ export async function recoverCluster(
     const { logs, folders, forks } = soundLogs({ ...sources, genesis, verify, copies, scratch, known, onProgress });
     for (const { file, index } of forks)
       throw new Error(
-        `${file} and another source have committed different entries by index ${index}: only a person can choose; leave one of the two out, and move its folder away from the genesis`,
+        `${file} and another source have committed different entries by index ${index}: only a person can choose; name only the sources of one log, and add --only-named`,
       );
     const last = logs[0]?.last ?? 0;
     const commitIndex = last === history?.end.index ? history.commitIndex : last;
@@ -165,6 +166,7 @@ async function found(
     ...facts,
     validators: shown.size,
     needed: ids.size - quorumOf(ids.size) + 1,
+    senders: state.senders,
   };
   return { ok: true, value };
 }

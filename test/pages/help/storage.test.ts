@@ -44,6 +44,9 @@ example("juno recover juno-data/node1 juno-data/node3 --dir successor", /: ok/, 
 example("juno recover monday.sqlite --genesis juno-data/genesis.json --dir restored", /: ok/, {
   effect: "juno config check restored/node0/config.toml",
 });
+example("juno recover monday.sqlite --only-named --genesis juno-data/genesis.json --dir monday", /: ok/, {
+  effect: "juno config check monday/node0/config.toml",
+});
 given("a node whose state has diverged twice", () => {
   for (const index of [1, 2])
     noteDifference("juno-data/node0/data", { index, ownHash: "01", agreedHash: "02", dump: "" });
