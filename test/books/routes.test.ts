@@ -167,6 +167,35 @@ test.serial("all pages of a statement are of one index, while earlier days get n
   );
 });
 
+test.serial("a report up to an index equals the one that was made at that index", async (t) => {
+  await open("past");
+  await post("past", [transfer("a", "1970-01-20", "5.00"), transfer("b", "1970-02-10", "7.00")]);
+  const paths = ["", "month=1970-02", "from=1970-02-05&to=1970-02-15"]
+    .flatMap((period) => ["statement?account=Assets:Bank", "journal?", "balances?"].map((one) => `${one}&${period}`))
+    .concat(["balances?at=1970-02-12", "balances?depth=1"]);
+  const read = async (path: string, more: string) => json(`past/${path}&${more}`);
+  const before = await Promise.all(paths.map((path) => read(path, `atLeast=${atLeast}`)));
+  const days = ["1970-01-01", "1970-02-01", "1970-02-11", "1970-02-20", "1970-03-01"];
+  await post("past", [
+    ...days.map((day) => transfer(day, day, "1.00")),
+    transfer("new", "1970-02-11", "2.00", "", "New"),
+  ]);
+  await post("trade", [transfer("other book", "1970-02-11", "3.00")]);
+  const args = {
+    book: { keeper: client.principal(), name: "past" },
+    ref: "b",
+    newRef: "undo",
+    day: "1970-02-12",
+    memo: "",
+  };
+  atLeast = (await client.call("std/books", "reverse", { args })).index;
+  // Times arrive later, and `book` describes the present.
+  const figures = (report: unknown) =>
+    JSON.stringify(report, (name, value) => (["time", "book"].includes(name) ? undefined : value));
+  for (const [i, path] of paths.entries())
+    t.is(figures(await read(path, `upTo=${before[i].index}&atLeast=${atLeast}`)), figures(before[i]), path);
+});
+
 test.serial("all pages of a journal are of one index, and a download has them all", async (t) => {
   const before = posted.map(({ ref }) => ref);
   const refs = [];

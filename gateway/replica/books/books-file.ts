@@ -188,6 +188,16 @@ export function* postingsOf(
   }
 }
 
+/** A book's postings after an entry, by entry. */
+export function* postingsAfter(file: BooksFile, book: number, entry: number): Generator<Posting, void, undefined> {
+  // The plus keeps SQLite from reading the whole book through one of its indexes.
+  const sql = "posting WHERE +book = ? AND entry > ? ORDER BY entry LIMIT 256";
+  for (let rows = select(file, sql, book, entry); rows.length > 0;) {
+    for (const row of rows) yield JSON.parse(String(row.body));
+    rows = select(file, sql, book, Number(rows.at(-1)?.entry));
+  }
+}
+
 /** A book's reversals, by entry. */
 export function* reversalsOf(file: BooksFile, book: number): Generator<Posting, void, undefined> {
   const sql = `posting INDEXED BY reversal WHERE book = ? AND ${isReversal} AND entry > ? ORDER BY entry LIMIT 256`;

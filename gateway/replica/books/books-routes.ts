@@ -30,7 +30,7 @@ import { balancesCsv, journalCsv, type Members, statementCsv } from "./books-csv
 import { openSnapshot, rangeOf } from "./books-file.ts";
 import { journalHledger } from "./books-hledger.ts";
 import { type BooksIndex, hasBooks, repairBooks } from "./books-index.ts";
-import { dayOfText, firstDayOf, monthOf, type Period, textsOfPeriod } from "./days.ts";
+import { dayOfText, firstDayOf, lastDay, monthOf, type Period, textsOfPeriod } from "./days.ts";
 import { readEarlierPostings } from "./earlier-postings.ts";
 import { journalCursorForm, readJournal } from "./journal.ts";
 import { type AccountRow, Refusal, readBook, readBooks } from "./read-state.ts";
@@ -39,6 +39,7 @@ import {
   accountTurnover,
   cursorForm,
   indexOfCursor,
+  laterFigures,
   readBalances,
   readPosting,
   readStatement,
@@ -82,8 +83,16 @@ const period = {
   from: dayParameter("The first day."),
   to: dayParameter("The last day."),
 };
+const upTo = z
+  .int()
+  .min(0)
+  .optional()
+  .describe(
+    "Leaves out the postings after this log index, and accounts that only they use. `book` still describes the present.",
+  );
 const balancesQuery = {
   ...ofBook,
+  upTo,
   ...period,
   at: dayParameter("The balances at the end of this day."),
   depth: z
@@ -97,6 +106,7 @@ const balancesQuery = {
 };
 const statementQuery = {
   ...ofBook,
+  upTo,
   account: z.string().describe("The account's whole name."),
   ...period,
   limit: z
@@ -122,6 +132,7 @@ const statementQuery = {
 
 const journalQuery = {
   ...ofBook,
+  upTo,
   ...period,
   search: z.string().default("").describe("Only postings whose reference or memo contains this text, in any case."),
   limit: statementQuery.limit.describe("The most postings of a page."),
@@ -188,7 +199,9 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       query: balancesQuery,
       answers: { 200: { about: "The balances, by name.", schema: balancesSchema }, 410: gone },
       handle: ({ params: { book: name }, query, signal }) =>
-        answer(parts, { ...query, signal }, () => balancesAnswer(parts, { name, keeper: query.keeper, signal }, query)),
+        answer(parts, waitOf(query, signal), () =>
+          balancesAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        ),
     }),
     route({
       ...reading,
@@ -200,10 +213,8 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       query: statementQuery,
       answers: { 200: { about: "A page of the statement.", schema: statementSchema }, 410: gone },
       handle: ({ params: { book: name }, query, signal }) =>
-        answer(
-          parts,
-          { signal, stale: query.stale, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) },
-          () => statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        answer(parts, waitOf(query, signal), () =>
+          statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
         ),
     }),
     ...postingRoutes(parts),
@@ -222,11 +233,7 @@ function postingRoutes(parts: Parts): readonly Route[] {
       query: journalQuery,
       answers: { 200: { about: "A page of the journal.", schema: journalSchema }, 410: gone },
       handle: ({ params: { book: name }, query, signal }) =>
-        answer(
-          parts,
-          { signal, stale: query.stale, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) },
-          () => journalAnswer(parts, { name, keeper: query.keeper, signal }, query),
-        ),
+        answer(parts, waitOf(query, signal), () => journalAnswer(parts, { name, keeper: query.keeper, signal }, query)),
     }),
     route({
       ...reading,
@@ -269,6 +276,19 @@ function postingRoutes(parts: Parts): readonly Route[] {
         ),
     }),
   ];
+}
+
+/** A report needs the gateway's copy to have reached each index that the request names. */
+function waitOf(
+  {
+    stale,
+    atLeast,
+    upTo = 0,
+    after,
+  }: Pick<Values<typeof journalQuery>, "stale" | "atLeast" | "upTo"> & { readonly after?: string | undefined },
+  signal: AbortSignal,
+): Parameters<typeof whenFresh>[1] {
+  return { signal, stale, atLeast: Math.max(atLeast, upTo, indexOfCursor(after)) };
 }
 
 function answer(parts: Parts, wait: Parameters<typeof whenFresh>[1], read: () => Promise<Answer>): Promise<Answer> {
@@ -344,13 +364,14 @@ async function withLines<T>(parts: Parts, wanted: Wanted, read: (source: Source)
 }
 
 async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof balancesQuery>): Promise<Answer> {
-  const { depth, search, at: day = null, format, bom } = query;
+  const { depth, search, at: day = null, upTo, format, bom } = query;
   const period = periodOf(query);
   const { from, to } = textsOfPeriod(period);
   const hasPeriod = (from ?? to) !== null;
   if (hasPeriod && day !== null) throw new Refusal("malformed", "give either `at`, or a period");
   const write = async (source: Pick<Source, "state" | "at" | "book">, more = {}): Promise<Answer> => {
-    const { at: index, book } = source;
+    const { book } = source;
+    const index = upTo ?? source.at;
     const balances = await readBalances(source, book, { depth, search, ...more });
     const head = { index, book, ...(hasPeriod && { from }), at: day ?? to };
     if (format === "json") return withList(json(head), "balances", balances, JSON.stringify);
@@ -359,15 +380,18 @@ async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof
   if (hasPeriod) {
     return withLines(parts, wanted, async (source) =>
       write(source, {
-        undone: await undoneTurnover(source, period, depth),
+        later: await laterFigures(source, upTo ?? source.at, period),
+        undone: await undoneTurnover(source, period, depth, upTo ?? source.at),
         figuresOf: (row: AccountRow) => accountTurnover(source, row, period),
       }),
     );
   }
-  if (day !== null) {
-    return withLines(parts, wanted, (source) =>
+  if (day !== null || upTo !== undefined) {
+    const end = day === null ? lastDay : dayOfText(day);
+    return withLines(parts, wanted, async (source) =>
       write(source, {
-        figuresOf: async (row: AccountRow) => ({ balance: await accountBalanceOn(source, row, dayOfText(day)) }),
+        later: await laterFigures(source, upTo ?? source.at, { from: undefined, to: end }),
+        figuresOf: async (row: AccountRow) => ({ balance: await accountBalanceOn(source, row, end) }),
       }),
     );
   }

@@ -10,12 +10,13 @@ import { pageBytesMax } from "../../limits.ts";
 import { DamagedBooks, postingsOf, sumOf } from "./books-file.ts";
 import { firstDay, firstDayOf, lastDay, monthOf, type Period, textsOfPeriod } from "./days.ts";
 import { Refusal, readAccounts } from "./read-state.ts";
-import { fold, historyOf, idOfBook, requireLinesAfter, type Source, shownPosting } from "./reports.ts";
+import { fold, historyOf, idOfBook, laterPostings, requireLinesAfter, type Source, shownPosting } from "./reports.ts";
 
 export type JournalRequest = Period & {
   /** A part of the reference or the memo. */
   readonly search: string;
   readonly limit: number;
+  readonly upTo?: number | undefined;
   /** The `next` of the page before. */
   readonly after: string | undefined;
 };
@@ -33,7 +34,7 @@ function textOfCursor({ book }: Source, { from, to, search }: JournalRequest, cu
 }
 
 async function startOf(source: Source, request: JournalRequest): Promise<Cursor> {
-  const { from = firstDay, to = lastDay, after } = request;
+  const { from = firstDay, to = lastDay, after, upTo = source.at } = request;
   if (after !== undefined) {
     const [index = 0, day = 0, entry = 0, legsLeft = 0] = after.split("_").map(Number);
     const cursor = { index, day, entry, legsLeft };
@@ -49,7 +50,10 @@ async function startOf(source: Source, request: JournalRequest): Promise<Cursor>
     requireLinesAfter(source, history, from - 1);
     legsLeft += sumOf(history.months.filter(({ month }) => first <= month && month <= last)).legs;
   });
-  return { index: source.at, day, entry: 0, legsLeft };
+  await eachInSlices(laterPostings(source, upTo), (later) => {
+    if (first <= monthOf(later.day) && monthOf(later.day) <= last) legsLeft -= later.legs.length;
+  });
+  return { index: upTo, day, entry: 0, legsLeft };
 }
 
 export async function readJournal(source: Source, request: JournalRequest): Promise<Journal> {

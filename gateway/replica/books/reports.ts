@@ -20,6 +20,7 @@ import {
   linesOf,
   monthsOf,
   postingAt,
+  postingsAfter,
   reversalsOf,
   sumOf,
   type Total,
@@ -93,6 +94,41 @@ export function fold(text: string): string {
 /** For a period, `balance` is the closing one. */
 type Figures = { readonly balance: bigint; readonly opening?: bigint; readonly debits?: bigint };
 
+/** The postings that a report as of an earlier index leaves out. */
+export function laterPostings(source: Source, upTo: number): Iterable<Posting> {
+  const { first, lacked } = source;
+  if (upTo < source.at && lacked.some(({ last }) => last > upTo))
+    throw new Refusal("gone", `upTo: this gateway lacks ${spansText(lacked)}; give a later index`, { first });
+  return postingsAfter(source.file, idOfBook(source), upTo);
+}
+
+/** The share of an account's figures for a period that comes from later postings. `legs` counts those of all days. */
+type Later = Required<Figures> & { readonly legs: number };
+
+const nothingLater: Later = { balance: 0n, opening: 0n, debits: 0n, legs: 0 };
+
+/** By account. */
+export async function laterFigures(
+  source: Source,
+  upTo: number,
+  { from = firstDay, to = lastDay }: Period,
+): Promise<ReadonlyMap<string, Later>> {
+  const sums = new Map<string, Later>();
+  await eachInSlices(laterPostings(source, upTo), ({ day, legs }) => {
+    for (const [name, text] of legs) {
+      const sum = sums.get(name) ?? nothingLater;
+      const units = day <= to ? BigInt(text) : 0n;
+      sums.set(name, {
+        balance: sum.balance + units,
+        opening: sum.opening + (day < from ? units : 0n),
+        debits: sum.debits + (day >= from && units > 0n ? units : 0n),
+        legs: sum.legs + 1,
+      });
+    }
+  });
+  return sums;
+}
+
 /** The part of an account's turnover that is reversed postings and their reversals. */
 type Undone = { readonly debits: bigint; readonly credits: bigint };
 
@@ -103,12 +139,14 @@ export async function undoneTurnover(
   source: Source,
   { from = firstDay, to = lastDay }: Period,
   depth: number | undefined,
+  upTo: number,
 ): Promise<ReadonlyMap<string, Undone>> {
   const { file } = source;
   const book = idOfBook(source);
   const sums = new Map<string, Undone>();
   const cancelling = new Set<string | null>();
   await eachInSlices(reversalsOf(file, book), (reversal) => {
+    if (upTo < source.at && (entryOfReference(file, book, reversal.ref) ?? 0) > upTo) return;
     if (cancelling.delete(reversal.reverses)) return;
     cancelling.add(reversal.ref);
     const entry = entryOfReference(file, book, reversal.reverses ?? "");
@@ -132,6 +170,8 @@ export type BalanceRequest = {
   readonly undone?: ReadonlyMap<string, Undone>;
   readonly depth: number | undefined;
   readonly search: string;
+  /** Is taken off the figures. */
+  readonly later?: ReadonlyMap<string, Later>;
   /** Default: the balance in the state. */
   readonly figuresOf?: (row: AccountRow) => Promise<Figures>;
 };
@@ -140,7 +180,7 @@ export type BalanceRequest = {
 export async function readBalances(
   source: StateAt,
   book: Book,
-  { depth, search, figuresOf, undone }: BalanceRequest,
+  { depth, search, figuresOf, undone, later }: BalanceRequest,
 ): Promise<Balances["balances"]> {
   const show = (units: bigint): string => showAmount(units, book.decimals);
   const showUndone = (part: Undone | undefined) =>
@@ -150,10 +190,15 @@ export async function readBalances(
   for await (const row of inSlices(await readAccounts(source, book))) {
     const key = keyOfAccount(row.name, depth);
     if (!fold(key.replaceAll("\0", ":")).includes(fold(search))) continue;
+    const less = later?.get(row.name) ?? nothingLater;
+    if (less.legs > 0 && less.legs === row.legs) continue;
     const { balance, opening, debits = 0n }: Figures = (await figuresOf?.(row)) ?? row;
     const sum = { balance: 0n, opening: 0n, debits: 0n, ...sums.get(key) };
-    const turnover = opening !== undefined && { opening: sum.opening + opening, debits: sum.debits + debits };
-    sums.set(key, { balance: sum.balance + balance, ...turnover, row });
+    const turnover = opening !== undefined && {
+      opening: sum.opening + opening - less.opening,
+      debits: sum.debits + debits - less.debits,
+    };
+    sums.set(key, { balance: sum.balance + balance - less.balance, ...turnover, row });
   }
   return [...sums]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -204,6 +249,7 @@ export type StatementRequest = {
   readonly from: number | undefined;
   readonly to: number | undefined;
   readonly limit: number;
+  readonly upTo?: number | undefined;
   /** The `next` of the page before. */
   readonly after: string | undefined;
 };
@@ -230,10 +276,12 @@ function textOfCursor({ book }: Source, { account, from, to }: StatementRequest,
 }
 
 async function startOf(source: Source, history: History, request: StatementRequest): Promise<Cursor> {
-  const { from = firstDay, to = lastDay, after } = request;
+  const { from = firstDay, to = lastDay, after, upTo = source.at } = request;
   if (after === undefined) {
-    const [opening, closing] = [await balanceOn(source, history, from - 1), await balanceOn(source, history, to)];
-    return { index: source.at, day: from, entry: 0, opening, closing, balance: opening };
+    const less = (await laterFigures(source, upTo, request)).get(history.name) ?? nothingLater;
+    const opening = (await balanceOn(source, history, from - 1)) - less.opening;
+    const closing = (await balanceOn(source, history, to)) - less.balance;
+    return { index: upTo, day: from, entry: 0, opening, closing, balance: opening };
   }
   requireLinesAfter(source, history, from - 1);
   const [index, day, entry, opening = 0n, closing = 0n, balance = 0n] = after.split("_").map(BigInt);
