@@ -24,6 +24,11 @@ export function busiestThread({ load }: Loaded): Named | undefined {
   return highest(load?.threads ?? {});
 }
 
+/** Where actors share a thread, the busiest thread does not say which of them has the work. */
+export function busiestActor({ load }: Loaded): Named | undefined {
+  return highest(Object.fromEntries(Object.entries(load?.actors ?? {}).map(([name, { busy }]) => [name, busy])));
+}
+
 export function fullestMailbox(status: Loaded): Named | undefined {
   return highest(mailboxShares(status));
 }

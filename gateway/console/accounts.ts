@@ -1,18 +1,15 @@
 /** The demo's accounts and their balances. */
 import { type ComponentChild, h } from "preact";
 import type { Account } from "../../sdk/index.ts";
-import { amount, messageOf } from "./format.ts";
+import { amount } from "./format.ts";
 
-type Props = { readonly accounts: readonly Account[] | undefined; readonly error: unknown };
-
-export function Accounts({ accounts, error }: Props): ComponentChild {
-  const nothing = error === undefined ? "Reading…" : messageOf(error);
+export function Accounts({ accounts }: { readonly accounts: readonly Account[] }): ComponentChild {
   return h(
     "section",
     { class: "panel accounts", "aria-labelledby": "accounts-title" },
     h("h2", { id: "accounts-title" }, "Accounts of the demo"),
-    accounts === undefined || accounts.length === 0
-      ? h("p", { class: "empty" }, accounts === undefined ? nothing : "None yet.")
+    accounts.length === 0
+      ? h("p", { class: "empty" }, "None yet.")
       : h(
           "table",
           null,

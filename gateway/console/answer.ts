@@ -1,31 +1,22 @@
 /** The answer to a call or a query, with its events and its receipt. */
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { GatewayError, type QueryResult, StillPending } from "../../sdk/index.ts";
+import type { QueryResult, Result } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
 import { messageOf } from "./format.ts";
-import type { Sent } from "./open-commands.ts";
 import { entryLink, isolated } from "./parts.ts";
 import { useLoaded } from "./polling.ts";
 import { modulesOf, type Typing, typedEvents } from "./typing.ts";
 import { callText, Members, Value } from "./values.ts";
 
-export type Notice = { readonly kind: "waiting" | "bad" | "warning"; readonly text: string };
-type Answer =
-  Notice | { readonly kind: "result"; readonly result: QueryResult & Partial<Pick<Sent, "events" | "isEarlier">> };
+export type Answer =
+  | { readonly kind: "waiting" | "good" | "bad" | "warning"; readonly text: ComponentChild }
+  | { readonly kind: "result"; readonly result: QueryResult & Pick<Result, "events">; readonly note?: string };
 
-export const waiting: Notice = { kind: "waiting", text: "Waiting until enough validators agree…" };
+export const waiting: Answer = { kind: "waiting", text: "Waiting until enough validators agree…" };
 
-export const earlierNote = "This is the result of your earlier command, which was not repeated: ";
-
-export function failureOf(error: unknown): Notice {
-  if (error instanceof StillPending) {
-    const text =
-      "No agreement yet. The command may still take effect: send it again in this browser to learn its result. It takes effect once.";
-    return { kind: "warning", text };
-  }
-  const isNever = error instanceof GatewayError && error.effect === "never";
-  return { kind: "bad", text: `${isNever ? "Not sent: " : ""}${messageOf(error)}` };
+export function failureOf(error: unknown): Answer {
+  return { kind: "bad", text: messageOf(error) };
 }
 
 export function useAnswer(): {
@@ -48,12 +39,10 @@ type Props = { readonly api: Api; readonly answer: Answer | undefined; readonly 
 
 export function Answered({ api, answer, typing }: Props): ComponentChild {
   const members = useContext(Members);
-  const { value: types } = useLoaded(
-    () => api.types(answer?.kind === "result" ? modulesOf([answer.result]) : []),
-    [api, answer],
-  );
+  const result = answer?.kind === "result" ? answer.result : undefined;
+  const { value: types } = useLoaded(() => api.types(result === undefined ? [] : modulesOf([result])), [api, result]);
   if (answer?.kind !== "result") return h("output", { class: `said said-${answer?.kind}` }, answer?.text);
-  const { ok, index, text, value, events = [], receipt, isEarlier } = answer.result;
+  const { ok, index, text, value, events = [], receipt } = answer.result;
   // Without a type, only the text tells a time from a number.
   const hasTime = typing === undefined && /\d{4}-\d\d-\d\dT\d\d:/.test(text);
   const shown = text.startsWith("() for")
@@ -65,7 +54,7 @@ export function Answered({ api, answer, typing }: Props): ComponentChild {
   return h(
     "output",
     { class: `said said-${ok ? "good" : "bad"}` },
-    isEarlier && earlierNote,
+    answer.note,
     h("strong", null, ok ? shown : `Refused: ${text}`),
     [" at index ", entryLink(index), ". "],
     receipt ? h("a", { href, download: `receipt-${index}.json` }, "Save the receipt") : null,

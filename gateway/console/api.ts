@@ -4,7 +4,7 @@ import { EventSourceParserStream } from "eventsource-parser/stream";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { type EntryFilter, queryOf } from "../../sdk/events.ts";
-import { changesOf, openGateway } from "../../sdk/http.ts";
+import { changesOf } from "../../sdk/http.ts";
 import { type Account, type Entry, GatewayError, type HttpLedger } from "../../sdk/index.ts";
 import { ledgerAt } from "../../sdk/ledger.ts";
 import { pageOf, type RowOptions, type RowPage, searchOf } from "../../sdk/rows.ts";
@@ -13,6 +13,7 @@ import type { ModuleSummary, PublishedModule } from "../../sdk/types.ts";
 import type { ClusterAnswer } from "./cluster-view.ts";
 import type { FloodEvent } from "./flood.ts";
 import { type OpenCommands, openCommands } from "./open-commands.ts";
+import { openPageGateway, throwNoAnswer } from "./page-gateway.ts";
 import type { SavedFile } from "./parts.ts";
 import type { Types } from "./typing.ts";
 
@@ -59,9 +60,7 @@ const interfaceKeptMs = 30_000;
 
 /** Reads accept old answers only while `showsLag`, so the page never shows one without saying so. */
 export function openApi(token: string | undefined, showsLag: () => boolean): Api {
-  // A proxy may serve the page under a path.
-  const url = new URL(".", location.href).href;
-  const plain = openGateway(url, token);
+  const plain = openPageGateway(token);
   // It does not wait for indexes that it has seen: an open page may outlast its cluster, and the next one begins at 1.
   const gateway = withStaleReads(plain, showsLag);
   const ledger = ledgerAt(gateway);
@@ -84,7 +83,7 @@ export function openApi(token: string | undefined, showsLag: () => boolean): Api
     bookFile: async (name, part, query) => {
       const answer = await gateway.request(bookPath(name, part, { format: "csv", bom: 1, ...query }));
       const given = /filename="(.+)"/.exec(answer.headers.get("Content-Disposition") ?? "")?.[1];
-      return { name: given ?? `${part}.csv`, content: await answer.blob() };
+      return { name: given ?? `${part}.csv`, content: await answer.blob().catch(throwNoAnswer) };
     },
     commands,
     // Every view needs the names, also before the page knows of a lag.
@@ -106,7 +105,8 @@ export function openApi(token: string | undefined, showsLag: () => boolean): Api
       const { body } = await gateway.request("/v1/flood", { method: "POST", body: { count, batched }, signal });
       // Safari cannot iterate over a stream.
       const events = body?.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
-      for (let next = await events?.read(); next?.done === false; next = await events?.read())
+      const read = () => events?.read().catch(throwNoAnswer);
+      for (let next = await read(); next?.done === false; next = await read())
         yield { [next.value.event ?? "message"]: JSON.parse(next.value.data) };
     },
     modules: async () => (await gateway.json<{ modules: ModuleSummary[] }>("/v1/modules")).modules,

@@ -1,6 +1,6 @@
 /** The page: the cluster's health, the search box and the tabs, and below them the view that the address names. */
 
-import { type ComponentChild, h } from "preact";
+import { type ComponentChild, Fragment, h } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { GatewayError } from "../../sdk/index.ts";
 import { type Address, hrefOf, readAddress } from "./address.ts";
@@ -12,13 +12,15 @@ import { Contracts } from "./contracts.ts";
 import { Deals } from "./deals.ts";
 import { Log } from "./entries.ts";
 import { EntryView } from "./entry-view.ts";
+import { type FloodControl, FloodNotice, useFlood } from "./flood.ts";
+import { messageOf } from "./format.ts";
 import { advance, emptyHistory, type History } from "./history.ts";
 import { LagNotice, lagOf } from "./lag-notice.ts";
 import { MemberView } from "./member-view.ts";
 import { OpenCommands } from "./open-commands-view.ts";
 import { healthOf } from "./overview.ts";
 import { failure, panel, type ViewProps } from "./parts.ts";
-import { readAgain, usePolling } from "./polling.ts";
+import { readAgain, useFailedRead, usePolling } from "./polling.ts";
 import { Receipts } from "./receipts.ts";
 import { SearchBox, SearchView } from "./search-view.ts";
 import { TokenForm } from "./token-form.ts";
@@ -56,6 +58,8 @@ export function App(): ComponentChild {
     const { value } = cluster;
     if (value !== undefined) setHistory((old) => advance(old, viewOf(value, old.last), Date.now() / 1000));
   }, [cluster.value]);
+  const failedRead = useFailedRead();
+  const flood = useFlood(api);
   if (cluster.error instanceof GatewayError && ["no-token", "no-scope"].includes(cluster.error.code)) {
     return h(TokenForm, {
       refusal: cluster.error.message,
@@ -66,22 +70,34 @@ export function App(): ComponentChild {
       },
     });
   }
-  const isSilent = cluster.error !== undefined;
+  const isClusterTab = (address.path[0] ?? "cluster") === "cluster";
   const gateway = cluster.value?.gateway;
   return [
     h(Header, { address, history, error: cluster.error }),
+    failedRead !== undefined &&
+      h(
+        "p",
+        { class: "lag old-figures", role: "alert" },
+        h("strong", null, "The figures below may be old. "),
+        `A read has failed: ${messageOf(failedRead)}`,
+      ),
     h(
       "main",
-      { class: isSilent ? "stale" : "" },
+      { class: failedRead === undefined ? "" : "stale" },
       // That tab has the notice below the nodes' own figures, which are not behind.
-      (address.path[0] ?? "cluster") !== "cluster" && h(LagNotice, { gateway }),
-      gateway !== undefined && h(OpenCommands, { api }),
+      !isClusterTab && h(LagNotice, { gateway }),
+      !isClusterTab && h(FloodNotice, { flood }),
       members !== undefined &&
         gateway !== undefined &&
         h(
           Members.Provider,
           { value: members },
-          h(View, { key: hrefOf(address.path), api, address, history, gateway, token }),
+          h(
+            Fragment,
+            { key: hrefOf(address.path) },
+            h(OpenCommands, { api }),
+            h(View, { api, address, history, gateway, token, flood }),
+          ),
         ),
     ),
   ];
@@ -142,13 +158,14 @@ type Props = ViewProps & {
   readonly history: History;
   readonly gateway: OwnGateway;
   readonly token: string | undefined;
+  readonly flood: FloodControl;
 };
 
-function View({ api, address, history, gateway, token }: Props): ComponentChild {
+function View({ api, address, history, gateway, token, flood }: Props): ComponentChild {
   const props = { api, address };
   switch (address.path[0] ?? "cluster") {
     case "cluster":
-      return h(ClusterTab, { api, history, gateway });
+      return h(ClusterTab, { api, history, gateway, flood });
     case "books":
       return h(BooksView, props);
     case "log":

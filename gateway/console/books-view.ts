@@ -68,7 +68,11 @@ function BalancesView({ api, address, book, keeper }: BookProps): ComponentChild
   );
   return panel(
     [link(hrefOf(["books"]), "Books"), " / ", isolated(book)],
-    value && h(Download, { text: "Download CSV", load: () => api.bookFile(book, "balances", query) }),
+    value &&
+      h(Download, {
+        text: "Download CSV",
+        load: () => api.bookFile(book, "balances", { ...query, upTo: value.index }),
+      }),
     filterForm(address, filters, ["page"]),
     value === undefined ? missing(error) : h(BalanceTable, { address, ...value }),
   );

@@ -1,9 +1,10 @@
 /** A form for one command of a contract, with a control for each part of its arguments. The gateway's client signs. */
 
 import { type ComponentChild, h } from "preact";
-import { useState } from "preact/hooks";
+import { useCallback, useState } from "preact/hooks";
 import type { Shape } from "../../hopper/ir/ir.ts";
 import { constructorsOf } from "../../hopper/json/columns.ts";
+import type { Encoded } from "../../hopper/json/encode-json.ts";
 import {
   type CommandInterface,
   type Field,
@@ -12,9 +13,13 @@ import {
   type NamedShapes,
 } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
-import { Answered, useAnswer } from "./answer.ts";
+import type { Call } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
+import { messageOf } from "./format.ts";
+import { failure } from "./parts.ts";
 import { parseInput } from "./read-input.ts";
+import { repeatButton, SentView } from "./sent-view.ts";
+import { useIntent } from "./use-intent.ts";
 
 /** The id of the list of members' names. */
 export const membersList = "members";
@@ -86,6 +91,14 @@ function gasOf(form: FormData): number {
   return Number(text);
 }
 
+function callOf(module: string, command: string, parts: readonly Part[], form: FormData): Encoded<Call> {
+  try {
+    return { ok: true, value: { module, command, args: valuesOf(parts, form), gas: gasOf(form) } };
+  } catch (error) {
+    return { ok: false, reason: messageOf(error) };
+  }
+}
+
 type Props = {
   readonly api: Api;
   readonly module: ModuleInterface;
@@ -97,25 +110,22 @@ type Props = {
 
 export function CallForm({ api, module, command, signature, signer }: Props): ComponentChild {
   const [isOpen, setOpen] = useState(false);
-  const { answer, ask } = useAnswer();
   const parts = isOpen ? partsOf(command.params, module.shapes) : [];
-  // A second click or Enter must not pay again, however soon the first has its result.
-  const [isEdited, setEdited] = useState(false);
-  const isDone = answer?.kind === "result" && answer.result.ok && !isEdited;
-  const send = (element: HTMLFormElement | null): void => {
-    if (element === null || answer?.kind === "waiting") return;
-    const form = new FormData(element);
-    setEdited(false);
-    ask(async () =>
-      api.commands.send({ module: module.path, command: command.name, args: valuesOf(parts, form), gas: gasOf(form) }),
-    );
-  };
-  const submit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
+  const [fields, setFields] = useState<FormData>();
+  const readFields = useCallback((element: HTMLFormElement | null) => {
+    if (element !== null) setFields(new FormData(element));
+  }, []);
+  const call = fields && callOf(module.path, command.name, parts, fields);
+  const form = useIntent(api, call?.ok ? call.value : undefined);
+  const [problem, setProblem] = useState<string>();
+  const onSubmit = (event: Event): void => {
     event.preventDefault();
-    if (!isDone) send(event.currentTarget);
+    setProblem(call?.ok === false ? call.reason : undefined);
+    form.send();
   };
-  const repeat = ({ currentTarget, detail }: MouseEvent & { readonly currentTarget: HTMLButtonElement }): void => {
-    if (detail < 2) send(currentTarget.form);
+  const onInput = ({ currentTarget }: { readonly currentTarget: HTMLFormElement }): void => {
+    setProblem(undefined);
+    readFields(currentTarget);
   };
   const gas = h("input", { name: "gas", defaultValue: "100000", inputMode: "numeric" });
   return h(
@@ -125,11 +135,11 @@ export function CallForm({ api, module, command, signature, signer }: Props): Co
     isOpen &&
       h(
         "form",
-        { onSubmit: submit, onInput: () => setEdited(true), "aria-label": command.name },
+        { ref: readFields, onSubmit, onInput, "aria-label": command.name },
         parts.map((part) => controlOf(part, module.shapes)),
         h("label", null, h("span", null, "most gas"), gas),
-        h("button", { class: "primary", disabled: answer?.kind === "waiting" || isDone }, "Call"),
-        isDone && h("button", { type: "button", onClick: repeat }, "Repeat it"),
+        h("button", { class: "primary" }, "Call"),
+        repeatButton(form),
         h(
           "p",
           { class: "hint" },
@@ -139,7 +149,9 @@ export function CallForm({ api, module, command, signature, signer }: Props): Co
         ),
         module.path === booksModule &&
           h("output", { class: "hint" }, "Amounts are whole numbers of the smallest unit here, such as cents."),
-        h(Answered, { api, answer, typing: { shape: command.result, shapes: module.shapes } }),
+        problem === undefined
+          ? h(SentView, { api, sent: form.sent, typing: { shape: command.result, shapes: module.shapes } })
+          : failure(problem),
       ),
   );
 }

@@ -9,7 +9,7 @@ import type { OwnGateway } from "./cluster-view.ts";
 import { CommandLine } from "./command-line.ts";
 import { commitLatency } from "./commit-latency.ts";
 import { EntryList, useEntries } from "./entries.ts";
-import { Flood } from "./flood.ts";
+import { Flood, type FloodControl } from "./flood.ts";
 import { latency } from "./format.ts";
 import { type History, headlineRate } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
@@ -22,12 +22,17 @@ const newestMax = 12;
 /** The newest entries among which the validators' reports are looked for. */
 const reportsLookedMax = 100;
 
-type Props = { readonly api: Api; readonly history: History; readonly gateway: OwnGateway };
+type Props = {
+  readonly api: Api;
+  readonly history: History;
+  readonly gateway: OwnGateway;
+  readonly flood: FloodControl;
+};
 
-export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
+export function ClusterTab({ api, history, gateway, flood }: Props): ComponentChild {
   const { last: view } = history;
   const askDemo = useCallback(() => api.demo(gateway.client), [api, gateway.client]);
-  const { value: demo, error, refresh: refreshDemo } = usePolling(askDemo, 1_000);
+  const { value: demo, refresh: refreshDemo } = usePolling(askDemo, 1_000);
   const newest = useEntries(api, {}, newestMax);
   const refresh = (): void => {
     refreshDemo();
@@ -55,7 +60,7 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
         h("h2", { id: "chart-title" }, "Commands per second", h("small", null, latencyText(history))),
         h(Chart, { history }),
       ),
-      floods && h(Flood, { api, accounts: demo.accounts, onDone: refresh }),
+      floods && h(Flood, { api, flood, accounts: demo.accounts, readOnly: view.readOnly, onChange: refresh }),
     ),
     h(NodeCards, { view, reports, downAt: history.downAt, now: history.time }),
     h(Pipeline, { view }),
@@ -66,11 +71,11 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
       h(
         "section",
         { class: "panel view", "aria-label": "Ledger" },
-        isDemoOn && gateway.demo && h(CommandLine, { api, accounts: demo.accounts, onSent: refresh }),
+        isDemoOn && gateway.demo && h(CommandLine, { api, onResult: refresh }),
         h("h2", null, "Newest entries"),
         h(EntryList, { page: newest.value, error: newest.error }),
       ),
-      hasAccounts && h(Accounts, { accounts: demo.accounts, error }),
+      hasAccounts && h(Accounts, { accounts: demo.accounts }),
     ),
   ];
 }

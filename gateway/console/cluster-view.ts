@@ -143,7 +143,8 @@ export function viewOf(answer: ClusterAnswer, last: ClusterView | undefined): Cl
     commitIndex ?? gateway?.commitIndex ?? 0,
     ...nodes.map(({ status }) => status?.commitIndex ?? 0),
   );
-  const shown = nodes.map((node) => nodeView(node, highest, last));
+  const hasStopped = (answer.faultsLeft ?? 0) < 0;
+  const shown = nodes.map((node) => nodeView(node, highest, last, hasStopped));
   const absent = nodes.filter(({ status }) => status !== null && !canVote(status)).map(({ id }) => id);
   const running = shown.filter(({ id, role }) => role !== "down" && !absent.includes(id));
   const up = running.length - cutOff.length;
@@ -197,10 +198,12 @@ function nodeView(
   { id, name, up, connected, status }: ClusterAnswer["nodes"][number],
   highest: number,
   last: ClusterView | undefined,
+  hasStopped: boolean,
 ): NodeView {
   if (status === null) {
     const before = last?.nodes.find((node) => node.id === id);
-    if (!up && connected && before?.role !== "down")
+    // A frozen node keeps its connection for some seconds. If the cluster has stopped, no load explains its silence.
+    if (!up && connected && !hasStopped && before?.role !== "down")
       return { ...unknown, ...before, id, name, role: "busy", missedPolls: (before?.missedPolls ?? 0) + 1 };
     return { ...unknown, id, name, role: up ? "up" : "down" };
   }

@@ -1,11 +1,9 @@
 /** A line for commands, with examples to click, and the result of the last one. */
 import { type ComponentChild, h } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Account } from "../../sdk/index.ts";
-import { earlierNote, failureOf, type Notice, waiting } from "./answer.ts";
 import type { Api } from "./api.ts";
-import { count, latency, readable, refusalOf } from "./format.ts";
-import type { Sent } from "./open-commands.ts";
+import { repeatButton, SentView } from "./sent-view.ts";
+import { useIntent } from "./use-intent.ts";
 
 const examples = [
   "CreateAccount Acct1",
@@ -14,32 +12,25 @@ const examples = [
   "transfer(Acct1->Acct2, 1%1)",
 ] as const;
 
-type Said = Notice | { readonly kind: "good"; readonly result: Sent; readonly ms: number };
+type Props = { readonly api: Api; readonly onResult: () => void };
 
-type Props = { readonly api: Api; readonly accounts: readonly Account[]; readonly onSent: () => void };
-
-export function CommandLine({ api, accounts, onSent }: Props): ComponentChild {
+export function CommandLine({ api, onResult }: Props): ComponentChild {
   const input = useRef<HTMLInputElement>(null);
   const [line, setLine] = useState("");
-  const [said, setSaid] = useState<Said>();
   const past = useRef<{ lines: string[]; at: number }>({ lines: [], at: 0 });
+  const command = line.trim();
+  const form = useIntent(api, command || undefined, (sent, { ok }) => {
+    // Text that was typed meanwhile stays.
+    if (ok) setLine((now) => (now.trim() === sent ? "" : now));
+    onResult();
+  });
 
-  async function send(command: string): Promise<void> {
-    if (command === "" || said?.kind === "waiting") return;
-    past.current = { lines: [...past.current.lines, command], at: past.current.lines.length + 1 };
-    setSaid(waiting);
-    const startedAt = performance.now();
-    try {
-      const result = await api.commands.send(command);
-      const existing = accounts.map(({ name }) => name);
-      const refusal = `${result.isEarlier ? earlierNote : ""}Refused: ${refusalOf(result.text, existing)}`;
-      setSaid(result.ok ? { kind: "good", result, ms: performance.now() - startedAt } : { kind: "bad", text: refusal });
-      // Text that was typed meanwhile stays.
-      if (result.ok) setLine((now) => (now.trim() === command ? "" : now));
-    } catch (error) {
-      setSaid(failureOf(error));
-    }
-    onSent();
+  function submit(event: Event): void {
+    event.preventDefault();
+    const { lines } = past.current;
+    if (lines.at(-1) !== command) lines.push(command);
+    past.current.at = lines.length;
+    form.send();
     input.current?.focus();
   }
 
@@ -58,12 +49,7 @@ export function CommandLine({ api, accounts, onSent }: Props): ComponentChild {
     { class: "command" },
     h(
       "form",
-      {
-        onSubmit: (event: Event) => {
-          event.preventDefault();
-          void send(line.trim());
-        },
-      },
+      { onSubmit: submit },
       h("label", { for: "command" }, "Command"),
       h("input", {
         id: "command",
@@ -76,17 +62,14 @@ export function CommandLine({ api, accounts, onSent }: Props): ComponentChild {
         onInput: (event: Event) => setLine((event.currentTarget as HTMLInputElement).value),
         onKeyDown: recall,
       }),
-      h("button", { class: "primary", disabled: line.trim() === "" || said?.kind === "waiting" }, "Send"),
+      h("button", { class: "primary", disabled: command === "" }, "Send"),
     ),
     exampleButtons((example) => {
       setLine(example);
       input.current?.focus();
     }),
-    h(
-      "output",
-      { class: `said said-${said?.kind ?? "none"}`, for: "command" },
-      said === undefined ? null : textOf(said),
-    ),
+    h(SentView, { api, sent: form.sent }),
+    repeatButton(form),
   );
 }
 
@@ -97,20 +80,4 @@ function exampleButtons(choose: (example: string) => void): ComponentChild {
     { class: "examples" },
     examples.map((example) => h("button", { key: example, type: "button", onClick: () => choose(example) }, example)),
   );
-}
-
-function textOf(said: Said): ComponentChild {
-  if (said.kind !== "good") return said.text;
-  const { index, text, nodes, isEarlier } = said.result;
-  const [first = ""] = text.split("\n");
-  // The list of all accounts begins with an empty line.
-  const isList = first === "";
-  const ids = nodes.toSorted((a, b) => a - b).join(" and ");
-  const agreed = nodes.length === 1 ? `node ${ids} agrees` : `nodes ${ids} agree`;
-  return [
-    isEarlier && earlierNote,
-    h("strong", null, isList ? "Done" : readable(first)),
-    ` at index ${count(index)} after ${latency(said.ms)}, ${agreed}`,
-    isList && h("pre", { tabIndex: 0, "aria-label": "Result" }, readable(text.trim())),
-  ];
 }

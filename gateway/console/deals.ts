@@ -3,10 +3,12 @@ import { type ComponentChild, h } from "preact";
 import { useCallback, useContext, useEffect, useMemo, useState } from "preact/hooks";
 import { memberOf } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
-import { type Gateway, openGateway } from "../../sdk/http.ts";
+import type { Gateway } from "../../sdk/http.ts";
 import type { DealPage, DealParty, DealState, DealStep, DealStepPage } from "../../sdk/types.ts";
 import { type Address, hrefOf, hrefWith } from "./address.ts";
 import { count, second } from "./format.ts";
+import { openPageGateway } from "./page-gateway.ts";
+import { failure } from "./parts.ts";
 import { usePolling } from "./polling.ts";
 import { briefly, callText, Members } from "./values.ts";
 
@@ -29,7 +31,7 @@ export function Deals({
   readonly token: string | undefined;
 }): ComponentChild {
   const [ownToken, setOwnToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
-  const gateway = useMemo(() => openGateway(new URL(".", location.href).href, ownToken ?? token), [ownToken, token]);
+  const gateway = useMemo(() => openPageGateway(ownToken ?? token), [ownToken, token]);
   const { value: deals, error } = usePolling(
     useMemo(() => dealReader(gateway), [gateway]),
     pollMs,
@@ -56,7 +58,7 @@ export function Deals({
     needsToken
       ? h(DealToken, { refusal, onToken })
       : [
-          h(Trouble, { error }),
+          deals === undefined && failure(error),
           deals?.length === 0 &&
             h("p", { class: "hint" }, "This party has no deals. ", h("code", null, "juno deal open"), " opens one."),
           deals
@@ -84,10 +86,6 @@ function dealReader({ json }: Gateway): () => Promise<readonly DealState[]> {
       after = next;
     }
   };
-}
-
-function Trouble({ error }: { readonly error: unknown }): ComponentChild {
-  return error instanceof Error && h("p", { class: "said said-bad", role: "alert" }, error.message);
 }
 
 function DealToken({
@@ -164,7 +162,7 @@ function Steps({ address, gateway: { json }, deal: { id, steps: last } }: DealPr
     [json, id, from],
   );
   const { value, error } = usePolling(ask, pollMs);
-  if (value === undefined || error !== undefined) return h(Trouble, { error });
+  if (value === undefined) return failure(error);
   const [{ steps, next }, { erasures }] = value;
   const heads = ["Step", "By", "Time", "Call", "Public payments", "Documents"].map((name) => h("th", null, name));
   return [

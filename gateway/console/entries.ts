@@ -9,7 +9,7 @@ import type { Change, Entry } from "../../sdk/index.ts";
 import { hrefOf, hrefWith, type Query, readIndex } from "./address.ts";
 import type { Api, Member } from "./api.ts";
 import { amount, count, refusalOf, second } from "./format.ts";
-import { failure, filterForm, missing, pager, panel, type ViewProps } from "./parts.ts";
+import { filterForm, missing, pager, panel, type ViewProps } from "./parts.ts";
 import { type Polled, usePolling } from "./polling.ts";
 import { modulesOf, partsOf, type Types, typedCall, typedEvents, typedRow } from "./typing.ts";
 import { briefly, callText, Difference, Members, Value } from "./values.ts";
@@ -111,10 +111,7 @@ export function EntryList({
 }): ComponentChild {
   if (page === undefined) return missing(error);
   const rows = page.entries.map((entry) => h(Row, { key: entry.index, entry, types: page.types }));
-  return [
-    failure(error),
-    rows.length === 0 ? h("p", { class: "empty" }, "No entries.") : h("ol", { class: "entries" }, rows),
-  ];
+  return rows.length === 0 ? h("p", { class: "empty" }, "No entries.") : h("ol", { class: "entries" }, rows);
 }
 
 /** A member that has left has only its role and its number. */

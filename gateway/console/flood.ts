@@ -1,10 +1,18 @@
-/** Sends thousands of transfers at once, to show what the cluster can do. */
+/**
+ * Sends thousands of transfers at once, to show what the cluster can do.
+ *
+ * Rule  a button that sends never takes the place of another button, where the second click of a double click would press it
+ * Rule  the gateway has no idempotency key for a flood, so an equal flood can start only after the last one's report is closed
+ */
 import { type ComponentChild, h } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Account } from "../../sdk/index.ts";
-import { waiting } from "./answer.ts";
 import type { Api } from "./api.ts";
 import { count, latency, messageOf, plural } from "./format.ts";
+import { isUnsent } from "./open-commands.ts";
+import { NoAnswer } from "./page-gateway.ts";
+import { repeatButton, SentView } from "./sent-view.ts";
+import { useIntent } from "./use-intent.ts";
 
 /** The last one is the gateway's limit. It lasts long enough to kill a leader by hand. */
 const sizes = [1000, 5000, 1_000_000] as const;
@@ -28,39 +36,24 @@ export type FloodEvent = {
 };
 
 type State =
-  | { readonly kind: "idle" | "preparing" }
+  | { readonly kind: "idle" }
   | { readonly kind: "running"; readonly progress: Progress }
-  | { readonly kind: "stopped"; readonly done: number }
-  | { readonly kind: "done"; readonly report: Report }
+  | { readonly kind: "stopped"; readonly done: number; readonly hasLeft: boolean }
+  | { readonly kind: "done"; readonly report: Report; readonly batched: boolean }
   | { readonly kind: "failed"; readonly text: string };
 
-type Props = { readonly api: Api; readonly accounts: readonly Account[] | undefined; readonly onDone: () => void };
+export type FloodControl = {
+  readonly state: State;
+  readonly run: (size: number, batched: boolean) => Promise<void>;
+  readonly stop: (cause: "button" | "left") => void;
+  readonly close: () => void;
+};
 
-export function Flood({ api, accounts, onDone }: Props): ComponentChild {
+/** The state outlasts the panel, so that the page can say that leaving the panel has ended a flood. */
+export function useFlood(api: Api): FloodControl {
   const [state, setState] = useState<State>({ kind: "idle" });
-  const [batched, setBatched] = useState(true);
-  const isRunning = state.kind === "running";
-  const [isPrepared, setPrepared] = useState(false);
-  const isFunded = accounts === undefined ? isPrepared : areFunded(accounts);
   const running = useRef<AbortController>(null);
-  const stop = (): void => running.current?.abort();
-  // Another view has no button to stop the flood.
-  useEffect(() => stop, []);
-
-  async function prepare(): Promise<void> {
-    const missing = ["Acct1", "Acct2"].filter((name) => accounts?.some((one) => one.name === name) !== true);
-    setState({ kind: "preparing" });
-    try {
-      await api.ledger.batch([...missing.map((name) => `CreateAccount ${name}`), `AdjustAccount Acct1 ${funds}%1`]);
-      setPrepared(true);
-      setState({ kind: "idle" });
-    } catch (error) {
-      setState({ kind: "failed", text: messageOf(error) });
-    }
-    onDone();
-  }
-
-  async function run(size: number): Promise<void> {
+  async function run(size: number, batched: boolean): Promise<void> {
     setState({ kind: "running", progress: { done: 0, count: size } });
     running.current = new AbortController();
     const { signal } = running.current;
@@ -68,22 +61,62 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
     try {
       for await (const { progress, report, failure } of api.flood(size, batched, signal)) {
         if (failure !== undefined) throw new Error(failure.reason);
+        if (report !== undefined) return setState({ kind: "done", report, batched });
         done = progress?.done ?? done;
         if (progress !== undefined) setState({ kind: "running", progress });
-        if (report !== undefined) setState({ kind: "done", report });
       }
+      throw new NoAnswer();
     } catch (error) {
-      setState(signal.aborted ? { kind: "stopped", done } : { kind: "failed", text: messageOf(error) });
+      const hasLeft = signal.reason === "left";
+      setState(signal.aborted ? { kind: "stopped", done, hasLeft } : { kind: "failed", text: messageOf(error) });
     }
-    onDone();
   }
+  return { state, run, stop: (cause) => running.current?.abort(cause), close: () => setState({ kind: "idle" }) };
+}
 
-  function buttons(): ComponentChild {
-    if (isRunning) return button("Stop the flood", false, stop);
-    if (!isFunded) return button("Prepare Acct1 and Acct2", state.kind === "preparing", () => void prepare());
-    return sizes.map((size) => button(`Flood ${count(size)}`, false, () => void run(size)));
-  }
+/** For the other tabs. */
+export function FloodNotice({ flood: { state, close } }: { readonly flood: FloodControl }): ComponentChild {
+  if (state.kind !== "stopped" || !state.hasLeft) return null;
+  const button = h("button", { type: "button", class: "close", onClick: close }, "Close");
+  return h("p", { class: "lag flood-notice", role: "status" }, `Flood: ${stoppedText(state)}`, button);
+}
 
+type Props = {
+  readonly api: Api;
+  readonly flood: FloodControl;
+  readonly accounts: readonly Account[];
+  readonly readOnly: string | undefined;
+  /** The balances have changed. */
+  readonly onChange: () => void;
+};
+
+export function Flood({ api, flood, accounts, readOnly, onChange }: Props): ComponentChild {
+  const { state } = flood;
+  const [batched, setBatched] = useState(true);
+  const isRunning = state.kind === "running";
+  const isFunded = areFunded(accounts);
+  // The accounts appear before their funds do, which must not make it another intent.
+  const preparation = useMemo(() => (isFunded ? undefined : preparationOf(accounts)), [isFunded]);
+  const prepare = useIntent(api, preparation, onChange);
+  // Another view has no button to stop the flood.
+  useEffect(() => () => flood.stop("left"), []);
+  useEffect(() => {
+    if (readOnly !== undefined) return;
+    if (state.kind === "failed") flood.close();
+    if (prepare.sent !== undefined && isUnsent(prepare.sent.progress)) prepare.clear();
+  }, [readOnly]);
+
+  const starts = sizes.map((size) => {
+    const isReported = state.kind === "done" && state.report.count === size && state.batched === batched;
+    const onClick = (): void => {
+      prepare.clear();
+      void flood.run(size, batched).then(onChange);
+    };
+    const disabled = !isFunded || isRunning || isReported;
+    return h("button", { type: "button", class: "primary", disabled, onClick }, `Flood ${count(size)}`);
+  });
+  const button = (text: string, kind: string, onClick: () => void): ComponentChild =>
+    h("button", { type: "button", class: kind, onClick }, text);
   return h(
     "section",
     { class: "panel flood", "aria-labelledby": "flood-title" },
@@ -94,7 +127,7 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
       "Moves 1 from Acct1 to Acct2, thousands of times. The transfers stay in the log. Before real use: ",
       h("code", null, "juno demo off"),
     ),
-    h("div", { class: "flood-buttons" }, buttons()),
+    h("div", { class: "flood-buttons" }, starts),
     h(
       "fieldset",
       { class: "choice", disabled: isRunning },
@@ -102,16 +135,27 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
       choice("In batches", batched, () => setBatched(true)),
       choice("One by one", !batched, () => setBatched(false)),
     ),
-    h("div", { "aria-live": "polite" }, shown(state)),
+    h(
+      "div",
+      { class: "flood-state" },
+      !isFunded && !isRunning && button("Prepare Acct1 and Acct2", "primary", prepare.send),
+      h(SentView, { api, sent: prepare.sent }),
+      repeatButton(prepare),
+      h("div", { "aria-live": "polite" }, shown(state)),
+      isRunning && button("Stop the flood", "primary", () => flood.stop("button")),
+      state.kind === "done" && button("Close the report", "", flood.close),
+    ),
   );
 }
 
-function button(text: string, disabled: boolean, onPress: () => void): ComponentChild {
-  // After the first click of a double click, another button is under the pointer.
-  const onClick = ({ detail }: MouseEvent): void => {
-    if (detail < 2) onPress();
-  };
-  return h("button", { key: text, type: "button", class: "primary", disabled, onClick }, text);
+function preparationOf(accounts: readonly Account[]): string[] {
+  const missing = ["Acct1", "Acct2"].filter((name) => !accounts.some((one) => one.name === name));
+  return [...missing.map((name) => `CreateAccount ${name}`), `AdjustAccount Acct1 ${funds}%1`];
+}
+
+function stoppedText({ done, hasLeft }: Extract<State, { kind: "stopped" }>): string {
+  const cause = hasLeft ? ": leaving the tab Cluster ends a flood" : "";
+  return `Stopped after ${plural(done, "result")}${cause}. Transfers in flight may still take effect.`;
 }
 
 function choice(text: string, checked: boolean, onChange: () => void): ComponentChild {
@@ -129,20 +173,17 @@ function areFunded(accounts: readonly Account[]): boolean {
 
 function shown(state: State): ComponentChild {
   switch (state.kind) {
-    case "preparing":
-      return h("p", { class: "said" }, waiting.text);
     case "failed":
       return h("p", { class: "said said-bad" }, state.text);
     case "running": {
       const { done, count: total } = state.progress;
-      return [bar(done, total), h("p", { class: "flood-now" }, `${count(done)} of ${count(total)}`)];
+      return [
+        bar(done, total),
+        h("p", { class: "flood-now" }, `${count(done)} of ${count(total)}. Leaving this tab ends the flood.`),
+      ];
     }
     case "stopped":
-      return h(
-        "p",
-        { class: "flood-now" },
-        `Stopped after ${plural(state.done, "result")}. Transfers in flight may still take effect.`,
-      );
+      return h("p", { class: "flood-now" }, stoppedText(state));
     case "done":
       return reportOf(state.report);
     default:

@@ -37,8 +37,11 @@ export function JournalView({ api, address, book, keeper }: BookProps): Componen
   return panel(
     [link(hrefOf(["books", book], { keeper }), isolated(book)), " / Journal"],
     value && [
-      h(Download, { text: "Download CSV", load: () => api.bookFile(book, "journal", query) }),
-      h(Download, { text: "For hledger", load: () => api.bookFile(book, "journal", { ...query, format: "hledger" }) }),
+      h(Download, { text: "Download CSV", load: () => api.bookFile(book, "journal", { ...query, upTo: value.index }) }),
+      h(Download, {
+        text: "For hledger",
+        load: () => api.bookFile(book, "journal", { ...query, upTo: value.index, format: "hledger" }),
+      }),
     ],
     filterForm(address, filters, ["after"]),
     value === undefined ? missing(error) : h(Postings, { address, journal: value }),

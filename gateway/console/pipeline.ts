@@ -1,7 +1,14 @@
 /** One node's actors in the order in which a command passes them, with the load and the queues of each. */
 import { type ComponentChild, h } from "preact";
 import { useState } from "preact/hooks";
-import { busiestThread, fullestMailbox, type Named, namedShare, percent } from "../../cluster/status/bottleneck.ts";
+import {
+  busiestActor,
+  busiestThread,
+  fullestMailbox,
+  type Named,
+  namedShare,
+  percent,
+} from "../../cluster/status/bottleneck.ts";
 import type { ClusterView, NodeView, Work } from "./cluster-view.ts";
 
 /** From this share on, a thread or a queue is close to its limit. */
@@ -42,7 +49,8 @@ function summaryOf({ name, role, work }: NodeView): string {
     role === "busy"
       ? "Older figures, since the node is slow to answer."
       : `In the last ${Math.round(work.load.seconds)} s.`;
-  return `Busiest thread: ${namedShare(busiestThread(work))}. ${mailbox} ${age}`;
+  const actor = `Busiest actor: ${namedShare(busiestActor(work))}.`;
+  return `Busiest thread: ${namedShare(busiestThread(work))}. ${actor} ${mailbox} ${age}`;
 }
 
 /** An actor's mailbox has the actor's name. The names of its further queues begin with it, as in "receiver lane votes". */

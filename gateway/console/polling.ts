@@ -1,5 +1,9 @@
-/** Polls the gateway, and keeps the last answer while it does not answer. */
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+/**
+ * Polls the gateway, and keeps the last answer while it does not answer.
+ *
+ * Rule  while any view keeps an answer whose last read has failed, `useFailedRead` reports it, and the page marks its figures as old
+ */
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { GatewayError } from "../../sdk/index.ts";
 
 export type Polled<T> = {
@@ -22,6 +26,31 @@ export function readAgain(): void {
   rereads.dispatchEvent(new Event("read"));
 }
 
+/** The errors of the reads whose earlier answers are still on the page. */
+const failedReads = new Set<{ readonly error: unknown }>();
+const failureEvents = new EventTarget();
+
+/** The reason why some figures on the page are old; undefined if the last read of each has succeeded. */
+export function useFailedRead(): unknown {
+  const [error, setError] = useState<unknown>();
+  useLayoutEffect(() => {
+    const update = (): void => setError([...failedReads][0]?.error);
+    failureEvents.addEventListener("change", update);
+    return () => failureEvents.removeEventListener("change", update);
+  }, []);
+  return error;
+}
+
+function addFailedRead(error: unknown): () => void {
+  const read = { error };
+  failedReads.add(read);
+  failureEvents.dispatchEvent(new Event("change"));
+  return () => {
+    failedReads.delete(read);
+    failureEvents.dispatchEvent(new Event("change"));
+  };
+}
+
 /** Asks again after `everyMs`, until an answer `isFinal`. */
 export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: (value: T) => boolean): Polled<T> {
   const [state, setState] = useState<{ readonly ask?: unknown; readonly value?: T; readonly error?: unknown }>({});
@@ -32,6 +61,7 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
     const next = async (): Promise<void> => {
       clearTimeout(timer);
       const mine = ++round;
+      let pauseMs = everyMs;
       try {
         const value = await ask();
         if (mine === round) setState({ ask, value });
@@ -39,8 +69,9 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
       } catch (error) {
         if (mine === round) setState((old) => ({ ...(old.ask === ask && old), ask, error }));
         if (error instanceof GatewayError && finalStatuses.includes(error.status)) return;
+        pauseMs = Math.min(everyMs, retryMs);
       }
-      if (mine === round) timer = setTimeout(next, everyMs);
+      if (mine === round) timer = setTimeout(next, pauseMs);
     };
     run.current = next;
     void next();
@@ -52,11 +83,12 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
     };
   }, [ask, everyMs]);
   const { value, error } = state.ask === ask ? state : { value: undefined, error: undefined };
+  const isOld = value !== undefined && error !== undefined;
+  useLayoutEffect(() => (isOld ? addFailedRead(error) : undefined), [isOld, error]);
   return { value, error, refresh: useCallback(() => run.current(), []) };
 }
 
-/** Asks until it has an answer, and again when one of `inputs` changes. If a later read fails, the old answer goes. */
+/** Asks until it has an answer, and again when one of `inputs` changes. */
 export function useLoaded<T>(ask: () => Promise<T>, inputs: readonly unknown[]): Polled<T> {
-  const polled = usePolling(useCallback(ask, inputs), retryMs, () => true);
-  return polled.error === undefined ? polled : { ...polled, value: undefined };
+  return usePolling(useCallback(ask, inputs), retryMs, () => true);
 }

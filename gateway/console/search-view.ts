@@ -10,6 +10,8 @@ import { type Hit, search } from "./search.ts";
 import { Members } from "./values.ts";
 
 const shownMax = 100;
+const searched =
+  "The search covers indexes of entries, references and memos of postings, names of accounts, books, members, contracts and tables, and the first 8 or more digits of a key's or a contract's hash. It does not cover amounts or days: an account's statement lists those.";
 
 export function SearchBox({ address }: { readonly address: Address }): ComponentChild {
   const onSubmit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
@@ -64,9 +66,7 @@ export function SearchView({ api, address }: ViewProps): ComponentChild {
       ? h(
           "p",
           { class: "empty" },
-          value.problems.length > 0
-            ? "The search is incomplete."
-            : "Nothing found. A hash has to be that of a key or a contract, with at least 8 digits.",
+          value.problems.length > 0 ? "The search is incomplete." : `Nothing found. ${searched}`,
         )
       : table("Found", ["Kind", ["Name", "name"]], cells),
     more > 0 && h("p", { class: "hint" }, `And ${count(more)} more. Type more of the name.`),

@@ -45,7 +45,10 @@ export function StatementView({
   return panel(
     [link(hrefOf(["books", book], { keeper: address.query.keeper }), isolated(book)), " / ", isolated(account)],
     value &&
-      h(Download, { text: "Download CSV", load: () => api.bookFile(book, "statement", { ...query, signers: 1 }) }),
+      h(Download, {
+        text: "Download CSV",
+        load: () => api.bookFile(book, "statement", { ...query, upTo: value.index, signers: 1 }),
+      }),
     filterForm({ ...address, query: { ...address.query, ...period } }, filters, ["month", "after"]),
     value === undefined
       ? missing(error)

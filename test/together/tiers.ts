@@ -72,7 +72,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "e2e/{gateway,payments,receipt-trust,receipts}",
       "gateway/{callers,calls,commands,damaged-results,exports,https,keys,lagging,listing,new-gateway}",
       "gateway/{oidc,other-cluster,reads,shared-signer,tables,typed-calls,wishes}",
-      "gateway/console/{console,explorer,once,reasons,token-form}",
+      "gateway/console/{console,explorer,once,outages,reasons,token-form}",
       "history/history",
       "kept-history/{back-to-backup,gaps,generated,recovery}",
       "pages/clients",

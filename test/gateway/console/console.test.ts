@@ -169,7 +169,7 @@ run("shows the actors of a chosen node, and their load during a flood", async (t
   await eventually("an idle applier", async () => (await isIdle()) || undefined);
   await page.getByRole("button", { name: "Flood 1,000,000" }).click();
   await eventually("a busy applier", async () => !(await isIdle()) || undefined);
-  await panel.getByText(/^Busiest thread: \S+ [1-9]\d+%\. Fullest mailbox: /).waitFor();
+  await panel.getByText(/^Busiest thread: \S+ [1-9]\d+%\. Busiest actor: [a-z]+ \d+%\. Fullest mailbox: /).waitFor();
   await page.getByRole("button", { name: "Stop the flood" }).click();
   t.is(await choice.locator(":checked").innerText(), follower);
 });

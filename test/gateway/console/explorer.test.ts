@@ -147,8 +147,11 @@ run("the search box takes an index, an account, a member and a hash, and says wh
   await page.reload();
   await page.getByRole("img", { name: "to 0.05" }).waitFor();
   t.true(await fits());
-  await search("no such thing");
-  await page.getByText("Nothing found").waitFor();
+  await search("850.00");
+  t.regex(
+    await page.getByText("Nothing found").innerText(),
+    /covers .* references and memos .* does not cover amounts/,
+  );
 });
 
 run("a memo and a part of a reference are found, and a book has a journal and balances of a period", async (t) => {
@@ -246,6 +249,25 @@ run("a table is filtered by a member's name and a day, and wrong addresses get a
   ] as const) {
     await page.goto(`${url()}/#/${address}`);
     await page.getByRole("alert").filter({ hasText: reason }).waitFor();
+  }
+});
+
+run("each download has the state of the screen, although postings have arrived since it was drawn", async (t) => {
+  const book = { keeper: client.principal(), name: "trade", decimals: 2 };
+  const legs = [
+    { account: "Assets:Bank", amount: "7.00" },
+    { account: "Income:Late", amount: "-7.00" },
+  ];
+  for (const [i, address] of ["/Assets:Bank?month=2016-03", "?view=journal", "", "?from=2016-03-01"].entries()) {
+    await page.goto(`${url()}/#/books/trade${address}`);
+    await page.reload();
+    const before = await download("Download CSV");
+    await client.sendAll(
+      ["2016-01-05", "2016-03-05"].map((day) => postingCall(book, { ref: `${day}/${i}`, day, legs })),
+    );
+    t.is(await download("Download CSV"), before, address);
+    await page.reload();
+    t.not(await download("Download CSV"), before, address);
   }
 });
 

@@ -1,6 +1,6 @@
 /** Starts Debian's Chromium for the tests of pages. */
 
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { findProgram } from "../../find-program.ts";
 
 /** Empty if it is not installed. */
@@ -25,6 +25,13 @@ export function launchChromium(...more: readonly string[]): Promise<Browser> {
 /** A page whose waits have no deadline, as in eventually.ts. */
 export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage(options);
+  page.setDefaultTimeout(0);
+  return page;
+}
+
+/** The same for one of several tabs, which share their storage. */
+export async function newTab(context: BrowserContext): Promise<Page> {
+  const page = await context.newPage();
   page.setDefaultTimeout(0);
   return page;
 }

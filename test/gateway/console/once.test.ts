@@ -2,15 +2,17 @@
 
 import { existsSync } from "node:fs";
 import test from "ava";
+import type { Page } from "playwright-core";
 import { standardSource } from "../../../client/find-source.ts";
 import { postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import type { Body } from "../../../wire/types.ts";
 import { eventually } from "../../eventually.ts";
-import { ownTokenAt } from "../as-own-user.ts";
+import { ownTokenAt, signIn } from "../as-own-user.ts";
+import type { HoldingProxy } from "../holding-proxy.ts";
 import { startShop } from "../shop.ts";
-import { executablePath } from "./launch-chromium.ts";
-import { openConsole } from "./open-console.ts";
+import { executablePath, newTab } from "./launch-chromium.ts";
+import { openConsole, openWithFlood } from "./open-console.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
@@ -51,15 +53,27 @@ run("a double click, a reload and a later repeat each pay as often as they say",
   await page.mouse.down();
   await page.mouse.up();
   await page.getByLabel("n", { exact: true }).press("Enter");
-  t.true(await button("Call").isDisabled());
-  const first = await done.innerText();
-  await button("Repeat it").click();
-  await done.filter({ hasNotText: first }).waitFor();
+  await done.filter({ hasText: "not repeated" }).waitFor();
+  t.is(await paid("twice"), "1");
+  const repeated = done.filter({ hasNotText: "not repeated" });
+  await button("Repeat it").press("Enter");
+  await repeated.waitFor();
+  await page.keyboard.press("Enter");
+  await button("Call").click();
+  await done.filter({ hasText: "not repeated" }).waitFor();
   t.is(await paid("twice"), "2");
+  await button("Repeat it").click();
+  await repeated.waitFor();
+  await page.mouse.down();
+  await page.mouse.up();
+  await button("Call").click();
+  await done.filter({ hasText: "not repeated" }).waitFor();
+  t.is(await paid("twice"), "3");
 
   await sendAndReload("reloaded");
+  await page.getByLabel("most gas").fill("200000");
   await button("Call").click();
-  await page.getByText("Waiting until").waitFor();
+  await page.locator("form").getByText("Waiting until").waitFor();
   proxy.release();
   t.regex(await done.innerText(), /result of your earlier command/);
   await open.waitFor({ state: "detached" });
@@ -80,9 +94,155 @@ run("a double click, a reload and a later repeat each pay as often as they say",
   proxy.release();
   await page.clock.setFixedTime(Date.now() + 86_400_000);
   await button("Complete it").click();
-  await page.getByText("Not sent: the earlier command may have taken effect").waitFor();
-  await button("Forget").click();
-  await open.waitFor({ state: "detached" });
+  await page.locator("form").getByText("Not sent: the earlier command may have taken effect").waitFor();
+  await button("Forget").and(page.locator(":enabled")).click();
+  await button("Repeat it").click();
+  await done.waitFor();
+  t.is(await paid("old"), "2");
+});
+
+const accounts = ["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 9000000%1"];
+
+/** Sends from the command line, and reloads the page before the result. The proxy still holds the command afterwards. */
+async function leaveOpen(page: Page, proxy: HoldingProxy, command: string): Promise<void> {
+  proxy.hold(isCommand);
+  await page.getByLabel("Command", { exact: true }).fill(command);
+  await Promise.all([page.waitForRequest(/v1\/commands/), page.keyboard.press("Enter")]);
+  await page.reload();
+  await page.locator(".open-command", { hasText: command }).waitFor();
+}
+
+run("Complete it in two tabs pays once, also if one tab has the result before the other one's click", async (t) => {
+  const { url, owner, proxy, page, button } = await openWithFlood(t);
+  await owner.sendAll(accounts);
+  await page.goto(url);
+  await leaveOpen(page, proxy, "transfer(Acct1->Acct2, 500%1)");
+  const other = await newTab(page.context());
+  await signIn(other, url);
+  await other.addInitScript("AbortSignal.timeout = () => new AbortController().signal");
+  await other.goto(`${url}/#/receipts`);
+  const late = other.getByRole("button", { name: "Complete it" });
+  await late.waitFor();
+  // The second tab is drawn again only when one of its reads ends.
+  const held = new Set<string>();
+  await other.route(/v1\/(cluster|members)/, (route) => held.add(route.request().url()));
+  await eventually("both reads", () => held.size === 2);
+  proxy.release();
+  await button("Complete it").click();
+  await page.locator(".open-command").getByText("Success at index").waitFor();
+  await late.click();
+  await other.getByText("Success at index").waitFor();
+  t.is((await owner.send("ObserveAccount Acct2")).text, "Just (500 % 1)");
+});
+
+run("Prepare funds Acct1 once across a reload and with Enter held, and a double click floods once", async (t) => {
+  const { url, owner, proxy, page, button } = await openWithFlood(t);
+  const prepare = button("Prepare Acct1 and Acct2");
+  await page.goto(url);
+  proxy.hold(isCommand);
+  await prepare.click();
+  await eventually("the commands", async () => proxy.held()[0]);
+  await page.reload();
+  await prepare.waitFor();
+  // The button stays after its result, until the page reads the balances.
+  await page.route("**/v1/accounts**", (route) => route.abort());
+  await prepare.press("Enter");
+  await page.keyboard.down("Enter");
+  proxy.release();
+  await page.locator(".flood .said-good").waitFor();
+  for (let i = 0; i < 3; i++) await page.keyboard.down("Enter");
+  await page.keyboard.up("Enter");
+  await page.unrouteAll();
+  await prepare.waitFor({ state: "detached" });
+  t.is((await owner.send("ObserveAccount Acct1")).text, "Just (100000000 % 1)");
+
+  await button("Flood 1,000").click();
+  await page.locator(".flood-report").waitFor();
+  await page.mouse.down();
+  await page.mouse.up();
+  await button("Close the report").click();
+  t.true(await button("Flood 1,000").isEnabled());
+  t.is((await owner.send("ObserveAccount Acct2")).text, "Just (1000 % 1)");
+});
+
+run("a double click forgets one open command, and Complete it shows a result as its form does", async (t) => {
+  const { url, owner, publish, proxy, page, button } = await openWithFlood(t);
+  await owner.sendAll(accounts);
+  await publish("names", "command show (who : Principal, day : Time) = (who, day)");
+  await page.goto(`${url}/#/contracts/names`);
+  await page.locator("summary", { hasText: "show(" }).click();
+  await page.getByLabel("who").fill("client0");
+  await page.getByLabel("day").fill("2016-03-01");
+  proxy.hold(isCommand);
+  await button("Call").click();
+  await eventually("the call", async () => proxy.held()[0]);
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
+  for (const to of ["Acct2, 1", "Acct2, 2", "Nope, 3"]) await leaveOpen(page, proxy, `transfer(Acct1->${to}%1)`);
+  proxy.release();
+  const rowOf = (hasText: string) => page.locator(".open-command", { hasText });
+  const press = (row: string, name: string) => rowOf(row).getByRole("button", { name }).press("Enter");
+
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    t.true(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
+  }
+  await rowOf("1%1").getByRole("button", { name: "Forget" }).dblclick({ delay: 50 });
+  await rowOf("1%1").getByRole("button", { name: "Close" }).dblclick({ delay: 50 });
+  await page.reload();
+  await rowOf("2%1").waitFor();
+  t.is(await page.getByText("has no known result").count(), 3);
+
+  await press("2%1", "Complete it");
+  t.regex(await rowOf("2%1").locator(".said-good").innerText(), /Success at index \d+ after .*, node 0 agrees/);
+  t.is(await page.evaluate("getComputedStyle(document.activeElement).outlineStyle"), "solid");
+  await press("Nope", "Complete it");
+  await rowOf("Nope").getByText("Refused: the account Nope does not exist").waitFor();
+  await press("names.show", "Complete it");
+  await rowOf("names.show").getByText("[client0, 2016-03-01]").waitFor();
+  await press("Nope", "Close");
+  await rowOf("Nope").waitFor({ state: "detached" });
+  t.is(await page.locator(".open-command").count(), 2);
+  await page.getByRole("link", { name: "Receipts" }).click();
+  await page.getByLabel("Check a receipt").waitFor();
+  t.is(await page.locator(".open-command").count(), 0);
+});
+
+run("a result that arrives after its form has left the page stays an open command", async (t) => {
+  const { url, owner, proxy, page, button } = await openWithFlood(t);
+  await page.goto(url);
+  proxy.hold(isCommand);
+  await page.getByLabel("Command", { exact: true }).fill("CreateAccount Acct1");
+  await page.keyboard.press("Enter");
+  await page.getByRole("link", { name: "Receipts" }).click();
+  await page.getByLabel("Check a receipt").waitFor();
+  proxy.release();
+  await button("Complete it").click();
+  await page.getByText('Created Account: "Acct1"').waitFor();
+  t.true((await owner.send("ObserveAccount Acct1")).ok);
+});
+
+run("each view that polls marks its figures from a failed read until a read succeeds", async (t) => {
+  const { url, owner, page } = await openWithFlood(t);
+  await owner.sendAll(accounts);
+  await owner.call("shop", "pay", { args: { to: "somebody", n: 5 } });
+  const mark = page.getByRole("alert").filter({ hasText: "The figures below may be old" });
+  for (const [address, figure, route] of [
+    ["cluster", page.getByRole("cell", { name: "9,000,000" }), "accounts"],
+    ["tables/shop.paid", page.getByRole("cell", { name: "somebody" }), "tables"],
+    ['tables/shop.paid?row=["somebody"]', page.locator(".row-history li"), "entries"],
+    ["contracts/shop", page.getByRole("link", { name: "tariff" }), "modules"],
+    ["log", page.locator(".entry").first(), "entries"],
+    ["members", page.getByRole("link", { name: "client0" }), "members"],
+  ] as const) {
+    await page.goto(`${url}/#/${address}`);
+    await figure.waitFor();
+    await page.route(new RegExp(`/v1/${route}`), (request) => request.abort());
+    t.regex(await mark.innerText(), /The gateway does not answer/, address);
+    t.is(await page.locator("main.stale").count(), 1);
+    t.true(await figure.isVisible());
+    await page.unrouteAll();
+    await mark.waitFor({ state: "detached" });
+  }
 });
 
 run("Show and Enter read again, a failed search says so, and so does an old figure", async (t) => {

@@ -1,25 +1,17 @@
 /** The console in Chromium gives the true reason when something is refused or waits, and accepts what it shows itself. */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import { standardSource } from "../../../client/find-source.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import type { Body } from "../../../wire/types.ts";
 import { runJunoHere } from "../../cli/juno-here.ts";
-import { askAt, tokenFor, writeConfig } from "../configured-gateway.ts";
-import { startShop } from "../shop.ts";
+import { askAt, tokenFor } from "../configured-gateway.ts";
 import { executablePath } from "./launch-chromium.ts";
-import { openConsole } from "./open-console.ts";
+import { openWithFlood } from "./open-console.ts";
 import "../as-own-user.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
-
-async function openWithFlood(t: ExecutionContext) {
-  const shop = await startShop(t);
-  writeConfig(join(shop.dir, "gateway"), join(shop.dir, "client1/config.toml"), "unsigned = true\nflood = true");
-  return openConsole(t, shop);
-}
 
 const isCommand = ({ $case }: Body): boolean => $case === "command" || $case === "commandBatch";
 
@@ -30,8 +22,13 @@ run("the demo's panels say what waits and what is missing, and the headline show
   await button("Prepare Acct1 and Acct2").press("Enter");
   await page.locator(".flood").getByText("Waiting until enough validators agree").waitFor();
   proxy.release();
-  await button("Flood 1,000").waitFor();
-  await page.locator(".flood :focus").waitFor();
+  await button("Prepare Acct1 and Acct2").waitFor({ state: "detached" });
+  t.is(
+    await page
+      .locator(".flood :focus")
+      .evaluate((one) => one.ownerDocument.defaultView.getComputedStyle(one).outlineStyle),
+    "solid",
+  );
 
   const line = page.getByLabel("Command", { exact: true });
   const send = (command: string) => line.fill(command).then(() => line.press("Enter"));
@@ -47,7 +44,6 @@ run("the demo's panels say what waits and what is missing, and the headline show
   let floods = 0;
   page.on("request", (request) => request.url().endsWith("/v1/flood") && floods++);
   await button("Flood 1,000,000").click();
-  // The first of the flood's buttons takes the place of this one.
   await button("Stop the flood").click({ position: { x: 20, y: 10 } });
   await page.getByText(/^Stopped after/).waitFor();
   await page.mouse.down({ clickCount: 2 });
@@ -56,6 +52,32 @@ run("the demo's panels say what waits and what is missing, and the headline show
   t.is((await runJunoHere(["readonly", "on", "an audit", "--dir", dir])).code, 0);
   await page.locator(".health-warning", { hasText: "Read-only: an audit" }).waitFor();
   t.is(floods, 1);
+});
+
+run("the panel Flood says that another tab ends a flood, and drops a refusal when read-only mode ends", async (t) => {
+  const { url, dir, proxy, page, button } = await openWithFlood(t);
+  const follow = (name: string) => page.getByRole("link", { name, exact: true }).click();
+  const panel = page.getByRole("region", { name: "Flood" });
+  await page.goto(url);
+  for (const name of ["Prepare Acct1 and Acct2", "Flood 1,000"]) {
+    t.is((await runJunoHere(["readonly", "on", "an audit", "--dir", dir])).code, 0);
+    await page.locator(".health-warning", { hasText: "Read-only" }).waitFor();
+    await button(name).click();
+    await panel.getByText("an audit").waitFor();
+    t.is((await runJunoHere(["readonly", "off", "--dir", dir])).code, 0);
+    await panel.getByText("an audit").waitFor({ state: "detached" });
+    await button(name).click();
+    await panel.locator(".said-good, .flood-report").waitFor();
+  }
+
+  proxy.hold(isCommand);
+  await button("Flood 5,000").click();
+  await panel.getByText("Leaving this tab ends the flood").waitFor();
+  await follow("Members");
+  const notice = page.getByText("Stopped after 0 results: leaving the tab Cluster ends a flood");
+  await notice.waitFor();
+  await button("Close").click();
+  await notice.waitFor({ state: "detached" });
 });
 
 run("a contract's forms name their signer, and its filter and its example accept what the page shows", async (t) => {
