@@ -157,12 +157,12 @@ const reading = {
   prefix: optional(textOf, "text", "Put this before each reference, as for numbers that start again each year"),
   account: optional(textOf, "name", "The one account that the file is about, as in a bank's export"),
   counterpart: optional(textOf, "name", "With --account: the account of the opposite legs"),
-  moneyIn: {
-    kind: "enum",
-    values: ["positive", "negative", "credit", "debit"],
-    brief: "With --account: how the file marks money that comes in",
-    optional: true,
-  },
+  moneyIn: optional(
+    textOf,
+    "mark",
+    "With --account: how the file marks money that comes in: positive, negative, credit, debit, or values in its column of sides",
+  ),
+  moneyOut: optional(textOf, "value,...", "With --account: the values in the column of sides for money that leaves"),
   minus: {
     kind: "enum",
     values: ["ignore", "reverse"],

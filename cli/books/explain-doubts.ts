@@ -12,6 +12,7 @@ import { type Balances, type Doubts, type Pair, pairsOf, type Twins } from "./fi
 import { negated } from "./look-up.ts";
 import { amountOf, type BankMatch, type BookLine, hasSameReference, newRowsOf, sumOf } from "./match-bank.ts";
 import { unusedPrefix } from "./references.ts";
+import { askDirection } from "./sheet/find-sides.ts";
 import { quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 
@@ -58,11 +59,18 @@ export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, fi
     .join("\n");
 }
 
-export function explainDirection({ checked }: FileJob, rows: Iterable<CheckedPosting>, file: string): string {
+export function explainDirection(job: FileJob, rows: Iterable<CheckedPosting>, file: string): string {
+  const { account = "", hasSigns } = job.checked;
   const [first] = rows;
   const example = first === undefined ? "" : ` in ${describeRow(first)}`;
-  const remedy = `If positive amounts come into ${checked.account}, add --money-in positive. If they leave it, as a card's charges do, add --money-in negative`;
-  return `${visible(`${file} does not show which way the money goes${example}. ${remedy}.`)}\nNothing was sent.`;
+  return [
+    `${file} does not show which way the money goes${example}. ${askDirection(account, hasSigns)}.`,
+    "Nothing was sent.",
+    "These commands only show the result. Remove --check from the one that fits:",
+    ...["positive", "negative"].map((moneyIn) => `  ${job.previewWith({ moneyIn })}`),
+  ]
+    .map(visible)
+    .join("\n");
 }
 
 function section(heading: string, items: readonly string[]): readonly string[] {

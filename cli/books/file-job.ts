@@ -1,5 +1,6 @@
 /** The start of `juno books import` and `undo`: a checked file, and the book's present state. */
 import { because } from "../../config/files/because.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import type { Context } from "../context.ts";
@@ -30,6 +31,8 @@ export type BookJob = OpenBook & {
 export type FileJob = BookJob &
   Comparing & {
     readonly checked: CheckedFile;
+    /** The user's command line with these further flags, and with `--check`. */
+    readonly previewWith: (options: FileOptions) => string;
     /** Those that the comparison with the book finds. */
     readonly mistakes: Mistakes;
   };
@@ -60,17 +63,31 @@ export function withBook(
 }
 
 /** Checks the file, and says how it was read. */
-export async function readFile(job: BookJob, flags: FileFlags, file: string): Promise<FileJob> {
+export async function readFile(
+  job: BookJob,
+  flags: FileFlags,
+  file: string,
+  verb: "import" | "undo",
+): Promise<FileJob> {
   const { session, book, staging, plan } = job;
   const { stdout, stderr } = session.context.process;
-  const checked = await checkFile(staging, file, { ...book, accounts: [...plan.before.keys()] }, flags);
+  const previewWith = (options: FileOptions): string =>
+    commandLine(
+      "books",
+      verb,
+      book.name,
+      file,
+      ...wordsOf({ ...flags, ...options, timeout: undefined, check: false }),
+      "--check",
+    );
+  const checked = await checkFile(staging, file, { ...book, accounts: [...plan.before.keys()] }, flags, previewWith);
   const { postings, firstDay, lastDay, debits, notes, readings } = checked;
   const summary = `${file} has ${counted(postings)} from ${firstDay} to ${lastDay}, with debits of ${showAmount(debits, book.decimals)} ${book.code}.`;
   for (const note of notes) stderr.write(`${visible(note)}\n`);
   if (flags.check)
     stdout.write(`${visible(summary)}\n\n${showTable([["column", "title", "read as"], ...readings], 0)}\n`);
   else stderr.write(`${visible(summary)}\n`);
-  return { ...job, isInFile: staging.hasPosting, checked, mistakes: { first: [], count: 0 } };
+  return { ...job, isInFile: staging.hasPosting, checked, previewWith, mistakes: { first: [], count: 0 } };
 }
 
 /** The flags as words of a command line. */
@@ -79,8 +96,13 @@ export function wordsOf(flags: Readonly<Record<string, unknown>>): string[] {
     const flag = `--${key.replaceAll(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`;
     return [given ?? []].flat().flatMap((value) => {
       if (typeof value === "boolean") return value ? [flag] : [];
-      const text = typeof value === "object" ? Object.entries(value).flat().join("=") : String(value);
+      const text = typeof value === "object" ? textOfPair(value) : String(value);
       return text.startsWith("-") ? [`${flag}=${text}`] : [flag, text];
     });
   });
+}
+
+/** The value of `--entries` or of `--column`. */
+function textOfPair(value: object): string {
+  return "first" in value ? Object.values(value).join("-") : Object.entries(value).flat().join("=");
 }

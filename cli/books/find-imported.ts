@@ -83,7 +83,7 @@ export async function findImported(
   const isPrinted =
     wanted !== undefined ||
     [entries?.first, entries?.last].every((end) => all.postings().some(({ index }) => index === end));
-  const fileJob = await readFile(job, flags, file);
+  const fileJob = await readFile(job, flags, file, "undo");
   const reversed = await addFromFile(fileJob, { entries, isPrinted }, file, all);
   const named = () => all.postings().filter(({ line }) => line !== undefined);
   if (countOf(named()) + reversed >= (wanted ?? Number.POSITIVE_INFINITY)) return { ...all, postings: named };

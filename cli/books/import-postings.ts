@@ -43,7 +43,7 @@ type Run = Pick<FileJob, "checked"> & {
 
 export function importPostings(this: Context, flags: ImportFlags, name: string, file: string): Promise<void> {
   return withBook(this, flags, name, async (opened) => {
-    const job = await readFile(opened, flags, file);
+    const job = await readFile(opened, flags, file, "import");
     const { session, book, checked, plan, mistakes, sender } = job;
     using batches = openSpool<readonly CheckedPosting[]>();
     const bank = await checkBank(job, flags, file);

@@ -160,6 +160,55 @@ for (const [name, [first, second, code, balance, message, ...flags]] of Object.e
   });
 }
 
+/** Each has a refund of 20 and a charge of 5, and lacks several flags. */
+const lackingFlags: Readonly<Record<string, Buffer>> = {
+  "an encoding, titles, an order and a direction": Buffer.from(
+    "Päivä;Saaja;Otto;Pano\n03.04.25;Kahvila Sävy;5,00;\n04.04.25;Palautus;;20,00",
+    "latin1",
+  ),
+  "a row of titles": Buffer.from("03.04.2025;Tea, milk, 1,5 l;-5,00\n04.04.2025;Refund, thanks;20,00"),
+  "a choice of dates, references and sides": Buffer.from(
+    "Transaction Date,Posting Date,No,Amount,Kind\n03/04/2025,05/04/2025,1,5,Purchase\n04/04/2025,05/04/2025,1,20,Other",
+  ),
+  "a choice of amounts, and the meaning of a minus": Buffer.from(
+    "\ufeffDate,Amount,Debit,Credit\n2025-04-03,-5,-5,\n2025-04-04,20,,20",
+    "utf16le",
+  ).swap16(),
+};
+
+/** The words of the commands that a stop prints. */
+function previewsIn(message: string): string[][] {
+  return [...message.matchAll(/^ {2}.*?(books \w+ .*) --check$/gm)].map(([, words = ""]) => words.split(" "));
+}
+
+for (const [name, content] of Object.entries(lackingFlags)) {
+  test.serial(`one stop prints the command for a file that lacks ${name}`, async (t) => {
+    const book = await openBook();
+    const file = at(`${book.name}.csv`);
+    writeFileSync(file, content);
+    const { code, stderr } = await books("import", book.name, file, ...bank);
+    const [words = []] = previewsIn(stderr);
+    t.is(code, 2);
+    t.like(await runJunoHere([...words, "--check", "--timeout", "120"]), { code: 0 }, stderr);
+    t.is(await book.balance(), 0);
+    t.like(await runJunoHere([...words, "--timeout", "120"]), { code: 0 });
+    t.is(await book.balance(), 15, stderr);
+    const [undoing = []] = previewsIn((await books("undo", book.name, file, "--entries", "1-999999", ...bank)).stderr);
+    t.like(await runJunoHere([...undoing, "--timeout", "120"]), { code: 0 });
+    t.is(await book.balance(), 0);
+  });
+}
+
+test.serial("a file without signs gets a command for each direction, also next to other questions", async (t) => {
+  const book = await openBook();
+  t.regex((await book.load(`${plain}|03/04/2025,Tea,5`, ...bank)).stderr, /ambiguous.*\n.*No amount has a sign/);
+  const { stderr } = await book.load(`${plain}|@01,Tea,5|@02,Bus,3`, ...bank);
+  t.regex(stderr, /No amount has a sign.* --column side=TITLE/);
+  const [, leaving = []] = previewsIn(stderr);
+  t.like(await runJunoHere([...leaving, "--timeout", "120"]), { code: 0 });
+  t.is(await book.balance(), -8);
+});
+
 test.serial("a payment that was entered by hand is neither imported nor undone", async (t) => {
   const book = await openBook();
   await book.post("@14", "BILL-3", "Rent=800", "Bank=-800");

@@ -199,6 +199,83 @@ const doubtful: Readonly<
     { column: [{ side: "3" }] },
     2,
   ],
+  "a refund that only the column of credits shows": [
+    "Datum;Betrag;Belastung;Gutschrift\n@;48.00;48.00;\n@;130.00;130.00;\n@;130.00;;130.00",
+    { ...bank, moneyIn: "negative" },
+    /^line 1, column 3 .* --column debit=3\n/,
+    { column: [{ debit: "3" }] },
+    -48,
+  ],
+  "an amount in another currency next to its debit": [
+    "Datum;Betrag;Originalwährung;Währung;Belastung;Gutschrift\n@;48.00;EUR;EUR;48.00;\n@;1300.00;NOK;EUR;113.00;",
+    { ...bank, moneyIn: "negative" },
+    /^line 1, column 5 .* --column debit=5\n/,
+    { column: [{ debit: "5" }] },
+    -161,
+  ],
+  "the same under unknown titles": [
+    "date;amount;Original currency;Ut;Inn\n@;48.00;EUR;48.00;\n@;1300.00;NOK;113.00;",
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* looks like a currency/,
+    { column: [{ debit: "4" }, { credit: "5" }], moneyIn: "credit" },
+    -161,
+  ],
+  "columns of amounts that take turns": [
+    "date,amount,Ut,Inn,Card\n@,5,5,0.00,1234\n@,7,7,,1234\n@,20,,20,1234",
+    { ...bank, moneyIn: "negative" },
+    /^line 1, column 3 .* takes turns with "Inn".* --column debit=3 --column credit=4/,
+    { column: [{ debit: "3" }, { credit: "4" }], moneyIn: "credit" },
+    8,
+  ],
+  "sides D and K": [
+    "date,amount,D/K\n@,900,K\n@,700,D\n@,350,K",
+    { ...bank, moneyIn: "positive" },
+    /^line 2, column 3 .* --column side=3/,
+    { column: [{ side: "3" }], moneyIn: "K" },
+    550,
+  ],
+  "one known side among unknown ones": [
+    "date,amount,kind\n@,9,Z\n@,7,D\n@,3,Z",
+    { ...bank, moneyIn: "positive" },
+    /^line 3, column 3 .* --column side=3.* --money-in Z .*--money-out D/s,
+    { column: [{ side: "3" }], moneyIn: "z", moneyOut: "D" },
+    5,
+  ],
+  "unknown sides under a known title": [
+    "date,amount,Is debit\n@,9,yes\n@,7,\n@,3,yes",
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* --column side=3/,
+    { column: [{ side: "3" }], moneyIn: "", moneyOut: "yes" },
+    -5,
+  ],
+  "kinds of payments": [
+    "date,amount,type\n@,9,Sale\n@,7,Refund\n@,3,Fee\n@,1,Thanks",
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* --column side=3/,
+    { column: [{ side: "3" }], moneyIn: "Refund,Thanks", moneyOut: "Sale,Fee" },
+    -4,
+  ],
+  "a side that no flag names": [
+    "date,amount,side\n@,9,T\n@,7,U\n@,3,R",
+    { ...bank, moneyIn: "T", moneyOut: "U" },
+    /^line 4, column 3 .* "R" is not a known side/,
+    { moneyIn: "T,R" },
+    5,
+  ],
+  "sides in the memo": [
+    "date,amount,details\n@,9,DEBIT\n@,7,CREDIT",
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* --column side=3/,
+    { column: [{ side: "3" }], moneyIn: "credit" },
+    -2,
+  ],
+  "a plus on the refunds alone": [
+    "date,amount\n@,9\n@,+7",
+    { ...bank, moneyIn: "negative" },
+    /some amounts have a plus/,
+  ],
+  "a misspelt --money-in": ["date,amount\n@,9", { ...bank, moneyIn: "negativ" }, /without a column of sides/],
+  "a value for both directions": ["date,amount,side\n@,9,T", { ...bank, moneyIn: "T", moneyOut: "t" }, /both have "t"/],
   "a bank's joined exports": [
     "date,amount\n@,-5\ndate,amount\n@,-5",
     bank,
@@ -298,6 +375,29 @@ test("titles that name the direction decide it, also in a cash book", async (t) 
   const file = "Date,Paid in,Paid out\n2026-01-30,20,\n2026-01-31,,5";
   const ways: FileOptions[] = [{}, { moneyIn: "debit" }, { column: [{ debit: "2" }, { credit: "3" }] }];
   for (const way of ways) t.is(balanceOf(await read(folder, file, { ...bank, ...way }), "Bank"), 15);
+});
+
+test("a file of takings alone needs only its direction", async (t) => {
+  const folder = temporaryFolder(t);
+  for (const file of [
+    "date,amount,memo,till,size\n@,9,Deposit,Front,S\n@,7,Tea,Back,M\n@,4,Tea,Back,L",
+    "date,amount,D/K\n@,9,K\n@,11,K",
+    "date,amount,net,tip\n@,9,8,1\n@,11,11,",
+  ]) {
+    const found = await read(folder, file.replaceAll("@", "2026-01-31"), { ...bank, moneyIn: "positive" });
+    t.is(balanceOf(found, "Bank"), 20, file);
+  }
+});
+
+test("further titles need no flag, and yield to the usual ones", async (t) => {
+  const folder = temporaryFolder(t);
+  for (const file of [
+    "Date Posted,Transaction Amount\n2026-01-30,-5",
+    "Bokföringsdatum;Transaktionsdatum;Belopp\n2026-01-31;2026-01-30;-5",
+    "Date Posted,Date,Transaction Amount,Transaction Currency,Billing Amount\n2026-01-31,2026-01-30,-60,NOK,-5",
+    "Date,Transaction Amount,Paid in,Paid out\n2026-01-30,5,,5",
+  ])
+    t.like(await read(folder, file, bank), [{ day: "2026-01-30", legs: [{ amount: "-5.00" }] }], file);
 });
 
 test("a file without titles is read by the numbers of its columns", async (t) => {

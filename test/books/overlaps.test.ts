@@ -324,7 +324,7 @@ test.serial("an older export that brings nothing does not advise an opening bala
 test.serial("a column of sides is ignored only if it repeats the signs", async (t) => {
   const book = await openBook();
   const sides = `${plain},Type|@13,Deposit,300,Credit|@14,Fuel,30,Debit|@15,Fee,5,Debit|@16,Fee reversed,-5,Debit`;
-  t.regex((await book.load(sides, ...bank)).stderr, /looks like a side; add --column side=4.*\nNothing was sent/);
+  t.regex((await book.load(sides, ...bank)).stderr, /looks like a side; add --column side=4.*\nNothing was sent/s);
   await book.load(sides, ...bank, "--column", "side=4", "--money-in", "credit", "--minus", "reverse");
   t.is(await book.balance(), 270);
 });

@@ -1,6 +1,7 @@
 /** Checks a file as the import does, for a book in EUR that has the account "Known". */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { wordsOf } from "../../cli/books/file-job.ts";
 import { checkFile } from "../../cli/books/sheet/check-file.ts";
 import type { FileOptions } from "../../cli/books/sheet/options.ts";
 import { openStaging } from "../../cli/books/sheet/staging.ts";
@@ -17,7 +18,9 @@ export async function read(
   writeFileSync(file, content);
   using staging = openStaging();
   try {
-    await checkFile(staging, file, { code: "EUR", decimals: 2, accounts: ["Known"] }, options);
+    await checkFile(staging, file, { code: "EUR", decimals: 2, accounts: ["Known"] }, options, (proposed) =>
+      wordsOf(proposed).join(" "),
+    );
     return [...staging.postings()].map(({ line: _, ...rest }) => rest);
   } catch (error) {
     if (error instanceof Stop) return error.message.replaceAll(`${file}, `, "");

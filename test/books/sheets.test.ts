@@ -206,7 +206,7 @@ const mistakes: readonly (readonly [content: string | Uint8Array, message: RegEx
   ["date,from,to,amount\n2016-03-04,A,B,5", /^line 1: found no column for reference; .* --derive-references/],
   ["ref,date,account,amount (USD)\n", /^line 1: found no column for amount; add --column amount=TITLE/],
   ["id,ref,date,account,amount\n", /^line 1, column 2 .* --column reference=1 or --column reference=2/],
-  ["ref,date,account,amount,debit,credit\n", /^line 1, column 5 .* --column amount=TITLE or --column debit=TITLE/],
+  ["ref,date,account,amount,debit,credit\n", /^line 1, column 5 .* --column amount=4 or --column debit=5/],
   [Buffer.from(legs(...fine, "2,2016-03-04,\xca\xe0\xf1\xf1\xe0,5,"), "latin1"), /^line 4: .* --encoding/],
   [
     Buffer.from(legs("1,2016-03-04,B\xc3\xbcro,5,", "1,2016-03-04,B\xfcro,-5,"), "latin1"),

@@ -40,7 +40,7 @@ export function signOf(text: string): string {
 /** 1 for a debit and -1 for a credit. Undefined for any other word. */
 export function sideOf(word: string): 1 | -1 | undefined {
   if (/^(d|dr|debit|débit|s|soll|db|dbit|debet|debe|dare|\+1)$/.test(signOf(word))) return 1;
-  return /^(c|cr|credit|crédit|h|haben|crdt|kredit|haber|avere|-1)$/.test(signOf(word)) ? -1 : undefined;
+  return /^(c|cr|credit|crédit|h|haben|crdt|k|kredit|haber|avere|-1)$/.test(signOf(word)) ? -1 : undefined;
 }
 
 /** 1 for money that comes into a bank account, and -1 for money that leaves it. */
@@ -88,10 +88,19 @@ export function readDecimal(cell: string, mark: DecimalMark, style: AmountStyle)
   const [, whole, , fraction = ""] = (parts && forms[mark].exec(parts.digits)) ?? [];
   if (parts === undefined || whole === undefined) return undefined;
   const others = parts.words.filter((one) => !style.currency.signs.has(signOf(one)));
-  const side = others.length === 1 && style.hasSides && parts.minuses === 0 ? sideOf(others.join()) : undefined;
+  // Next to a number, k may mean thousands.
+  const mayBeSide = others.length === 1 && style.hasSides && parts.minuses === 0 && signOf(others.join()) !== "k";
+  const side = mayBeSide ? sideOf(others.join()) : undefined;
   if (others.length > 0 && side === undefined) return undefined;
   const isNegative = parts.minuses > 0 || side === -1;
   return `${isNegative ? "-" : ""}${whole.replaceAll(/\D/g, "") || "0"}${fraction === "" ? "" : "."}${fraction}`;
+}
+
+/** True for an amount such as "12.50 CR". */
+export function hasSide(cell: string, currency: Currency): boolean {
+  const isRead = (hasSides: boolean): boolean =>
+    decimalMarks.some((mark) => readDecimal(cell, mark, { currency, hasSides }) !== undefined);
+  return !isRead(false) && isRead(true);
 }
 
 /** Why `readDecimal` has refused a cell, with the remedy. */
@@ -102,7 +111,7 @@ export function whyNoAmount(cell: string, mark: DecimalMark, style: AmountStyle)
   if (decimalMarks.some((other) => readDecimal(cell, other, style) !== undefined))
     return `${quoted(cell)} is not an amount with a decimal ${mark}; correct it, or change --decimal`;
   const foreign = partsOf(cell)?.words.find((one) => !currency.signs.has(signOf(one)));
-  if (foreign !== undefined && sideOf(foreign) !== undefined)
+  if (hasSide(cell, currency))
     return `${quoted(cell)} has a side that cannot be read here; write a plain number, or with --account add --money-in credit or debit`;
   if (foreign !== undefined)
     return `${quoted(cell)} has ${quoted(foreign)}, but the book is in ${currency.code}; write the amount in that currency`;

@@ -1,5 +1,6 @@
 /** Reads and checks a whole file of postings, before anything is sent. */
 import { createReadStream } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { unreadable } from "../../../config/files/because.ts";
 import { journalTitles } from "../../../gateway/replica/books/books-csv.ts";
 import { resultCodeOf } from "../../../ledger/sqlite.ts";
@@ -11,8 +12,18 @@ import { currencyOf, type DecimalMark } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
 import { hasFreeText, moneyInByTitles, positionsOf } from "./columns.ts";
 import { decoded, encodingOf } from "./decode.ts";
-import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
-import type { FileOptions } from "./options.ts";
+import { askDirection, namedDirection } from "./find-sides.ts";
+import {
+  addMistake,
+  type Column,
+  type Mistake,
+  type Mistakes,
+  quoted,
+  showMistake,
+  showMistakes,
+  Unreadable,
+} from "./mistakes.ts";
+import { type FileOptions, withFlags } from "./options.ts";
 import { flawOfAccount } from "./read-row.ts";
 import { findTable } from "./read-table.ts";
 import { readingsOf } from "./readings.ts";
@@ -35,6 +46,8 @@ export type CheckedFile = Totals & {
   readonly account: string | undefined;
   /** True if a flag or the file itself says which way the money goes. */
   readonly showsDirection: boolean;
+  /** In a file about one account: true if an amount has a minus. */
+  readonly hasSigns: boolean;
   /** The opposite account of the rows that name none. */
   readonly counterpart: string | undefined;
   /** True if a column gives each posting a reference that no other file uses for another one. */
@@ -47,10 +60,15 @@ const accountFlags = ["account", "counterpart", "split"] as const;
 
 /** Throws `Stop` if flags contradict each other. Names get the form that they would have in a cell. */
 function checkedOptions(options: FileOptions): FileOptions {
-  const { account, counterpart, moneyIn, column = [] } = options;
+  const { account, counterpart, moneyIn, moneyOut, column = [] } = options;
   const hasCounterpart = counterpart !== undefined || column.some((one) => one.counterpart !== undefined);
-  if (account === undefined && (hasCounterpart || moneyIn !== undefined))
-    throw new Stop("a counterpart and --money-in are for a file about one account; name that with --account");
+  if (account === undefined && (hasCounterpart || (moneyIn ?? moneyOut) !== undefined))
+    throw new Stop(
+      "a counterpart, --money-in and --money-out are for a file about one account; name that with --account",
+    );
+  const twice = moneyOut?.split(",").find((value) => namedDirection(options, value) === 1);
+  if (twice !== undefined)
+    throw new Stop(visible(`--money-in and --money-out both have ${quoted(twice)}; remove it from one`));
   if (account !== undefined && (!hasCounterpart || counterpart === account))
     throw new Stop(
       "--account needs another account for the opposite legs; add --counterpart NAME, or --column counterpart=TITLE",
@@ -61,23 +79,65 @@ function checkedOptions(options: FileOptions): FileOptions {
   return { ...options, ...Object.fromEntries(names) };
 }
 
-/** Leaves the postings in `staging`. Throws `Stop` with all mistakes. The file `-` is the standard input. */
+/**
+ * Leaves the postings in `staging`. Throws `Stop` with all mistakes and all missing flags. The file `-` is the standard input.
+ * `previewWith` gives the user's command line with other flags, and with `--check`.
+ */
 export async function checkFile(
   staging: Staging,
   file: string,
   target: Target,
   options: FileOptions,
+  previewWith: (options: FileOptions) => string,
 ): Promise<CheckedFile> {
+  await copyFile(staging, file);
+  let attempt = await attemptWith(staging, target, options);
+  if (attempt.checked !== undefined && attempt.mistakes.count === 0) return attempt.checked;
+  // One missing flag hides the next, so the file is read again with each proposal. Nothing that is read so is imported.
+  const questions: Mistake[] = [];
+  let proposed = options;
+  for (;;) {
+    const question = nextQuestion(attempt, questions);
+    if (question?.proposal === undefined) break;
+    questions.push(question);
+    proposed = withFlags(proposed, question.proposal);
+    attempt = await attemptWith(staging, target, proposed);
+  }
+  if (questions.length === 0) throw new Stop(showMistakes(file, attempt.mistakes));
+  const lines = [
+    ...questions.map((question) => showMistake(file, question)),
+    ...(attempt.mistakes.count === 0
+      ? ["Nothing was sent."]
+      : ["With the flags below, these mistakes remain:", showMistakes(file, attempt.mistakes)]),
+    "This command has one possible answer to each question, and only shows the result. Change the flags that do not fit, and then remove --check:",
+    `  ${visible(previewWith(proposed))}`,
+  ];
+  throw new Stop(lines.join("\n"));
+}
+
+type Attempt = { readonly checked: CheckedFile | undefined; readonly mistakes: Mistakes };
+
+async function attemptWith(staging: Staging, target: Target, options: FileOptions): Promise<Attempt> {
   const mistakes: Mistakes = { first: [], count: 0 };
+  staging.clear();
   try {
-    await copyFile(staging, file);
-    const checked = await checkCopy(staging, mistakes, target, checkedOptions(options));
-    if (checked !== undefined && mistakes.count === 0) return checked;
+    return { checked: await checkCopy(staging, mistakes, target, checkedOptions(options)), mistakes };
   } catch (error) {
     if (!(error instanceof Unreadable)) throw error;
     addMistake(mistakes, error.mistake);
+    return { checked: undefined, mistakes };
   }
-  throw new Stop(showMistakes(file, mistakes));
+}
+
+/** The book may show the direction, so that is asked here only if the import stops for other flags anyway. */
+function nextQuestion({ checked, mistakes }: Attempt, asked: readonly Mistake[]): Mistake | undefined {
+  const isNew = ({ proposal }: Mistake): boolean =>
+    proposal !== undefined && !asked.some((earlier) => isDeepStrictEqual(earlier.proposal, proposal));
+  const question = mistakes.first.find(isNew);
+  if (question !== undefined || asked.length === 0) return question;
+  if (checked?.account === undefined || checked.showsDirection) return undefined;
+  const text = `the file does not show which way the money goes. ${askDirection(checked.account, checked.hasSigns)}`;
+  return { line: 1, text, proposal: { moneyIn: "positive" } };
 }
 
 async function copyFile(staging: Staging, file: string): Promise<void> {
@@ -130,6 +190,7 @@ async function checkCopy(
     ...totals,
     account: options.account,
     showsDirection: moneyIn !== undefined || amount === undefined || side !== undefined || notation.hasBankSigns,
+    hasSigns: notation.hasSigns,
     counterpart: options.counterpart,
     hasIdentifiers: reference !== undefined && !hasFreeText(sheet),
     mark: notation.mark,

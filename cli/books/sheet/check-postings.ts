@@ -104,7 +104,7 @@ function reported<T>({ mistakes, columns }: Checking, read: () => T): T | undefi
   } catch (error) {
     if (!(error instanceof Wrong)) throw error;
     const column = columns[error.role] ?? columns.debit ?? columns.amount;
-    addMistake(mistakes, { line: error.row.line, column, text: error.message });
+    addMistake(mistakes, { line: error.row.line, column, text: error.message, proposal: error.proposal });
     return undefined;
   }
 }
@@ -165,13 +165,15 @@ function entryOf(checking: Checking, read: readonly ReadRow[]): Entry {
   if (head === undefined) throw new Error("assert: a reference has a row");
   const { row } = head;
   if (row.cells.account === undefined && second !== undefined) {
-    const remedy = isDeepStrictEqual(second.row.cells, row.cells)
+    const isRepeat = isDeepStrictEqual(second.row.cells, row.cells);
+    const remedy = isRepeat
       ? "delete the repeat"
       : "if this column does not identify payments, add --derive-references";
     throw new Wrong(
       second.row,
       "reference",
       `line ${row.line} has the reference ${quoted(row.ref)} too, and each payment needs its own; ${remedy}`,
+      isRepeat ? undefined : { deriveReferences: true },
     );
   }
   if (read.length > entryRowsMax)

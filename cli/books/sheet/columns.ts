@@ -30,10 +30,26 @@ const titles: Readonly<Record<Role, string>> = {
 
 /** Further titles in a file about one account. */
 const bankTitles: Readonly<Partial<Record<Role, string>>> = {
-  debit: "paid out,money out,withdrawal,withdrawals,outflow",
-  credit: "paid in,money in,deposit,deposits,inflow",
+  amount: "billing amount,buchungsbetrag",
+  debit: "paid out,money out,withdrawal,withdrawals,withdrawal amount,withdrawal amt,outflow,belastung,lastschrift",
+  credit: "paid in,money in,deposit,deposits,deposit amount,deposit amt,inflow,gutschrift",
   memo: "details,payee,name,transaction description,naam omschrijving,beguenstigter zahlungspflichtiger",
 };
+
+/** These titles often stand next to a better one. Each list counts only if no title of an earlier list is there. */
+const lesserTitles: Readonly<Partial<Record<Role, readonly string[]>>> = {
+  date: [
+    "trans date,txn date,created,transaktionsdatum,transactiedatum,date operation,date d operation,fecha operacion,data operazione,data operacji,data transakcji,datum provedeni",
+    "date posted,posted date,post date,completed date,buchung,bokforingsdatum,bokforingsdag,boekingsdatum,kirjauspaiva,date de comptabilisation,data contabile",
+  ],
+  amount: ["transaction amount,transaktionsbetrag,transactiebedrag,beløb,beløp,summa,maara,castka,сумма"],
+};
+
+/** The title of a column with a payment's amount or currency before its conversion. */
+export const ofOriginal: RegExp = /\b(orig|foreign|fremd|ursprung|fx\b)/;
+
+/** `missing` are the roles that lack a column, if that is the mistake. */
+export type ColumnsMistake = Mistake & { readonly missing?: readonly Role[] };
 
 const bankShapes: readonly (readonly Role[])[] = [["amount"], ["debit", "credit"]];
 
@@ -133,8 +149,14 @@ function candidatesOf(
     (one) => one.normal !== "" && !taken.includes(one) && !options.ignore?.some((name) => isCalled(one, name)),
   );
   const titled = (wanted: string): Column[] => free.filter(({ normal }) => `,${wanted},`.includes(`,${normal},`));
-  const found = (role: Role): Column[] =>
+  const usual = (role: Role): Column[] =>
     named.get(role) ?? titled(`${titles[role]},${(options.account !== undefined && bankTitles[role]) || ""}`);
+  const hasDebitsAndCredits = usual("debit").length > 0 && usual("credit").length > 0;
+  const found = (role: Role): Column[] => {
+    const isSettled = named.has(role) || (role === "amount" && hasDebitsAndCredits);
+    const lesser = isSettled ? [] : (lesserTitles[role] ?? []);
+    return [usual(role), ...lesser.map(titled)].find(({ length }) => length > 0) ?? [];
+  };
   const all = Object.fromEntries(roles.map((role) => [role, found(role)])) as Candidates;
   // A French FEC may number each journal on its own.
   const ofFec = [...titled("journalcode"), ...titled("ecriturenum")];
@@ -157,7 +179,11 @@ export function knownTitles(cells: readonly string[], choice: ColumnChoice): num
 }
 
 /** The roles that carry the legs. */
-function shapeOf(all: Candidates, options: FileOptions, present: string): readonly Role[] | Omit<Mistake, "line"> {
+function shapeOf(
+  all: Candidates,
+  options: FileOptions,
+  present: string,
+): readonly Role[] | Omit<ColumnsMistake, "line"> {
   const lacks = (role: Role): boolean => all[role].length === 0;
   const rank = (shape: readonly Role[]): number =>
     10 * shape.filter((role) => nameFor(options, role) !== undefined).length - shape.filter(lacks).length;
@@ -176,12 +202,21 @@ function shapeOf(all: Candidates, options: FileOptions, present: string): readon
       : ofBank
         ? ". For a bank's export, add --account NAME --counterpart NAME instead"
         : "";
-    return { text: `found no column for ${missing.join(", ")}; add ${flags}${or}. ${present}` };
+    return {
+      text: `found no column for ${missing.join(", ")}; add ${flags}${or}. ${present}`,
+      ...(ofPayments
+        ? { proposal: { deriveReferences: true } }
+        : { missing: lacks("memo") ? [...missing, "memo"] : missing }),
+    };
   }
   if (rank(second) === rank(shape)) {
     const [one, other] = [shape.find((role) => !second.includes(role)), second.find((role) => !shape.includes(role))];
-    const text = `the legs could be in ${shape.join(", ")} or in ${second.join(", ")}; choose with --column ${one}=TITLE or --column ${other}=TITLE`;
-    return { column: all[other ?? "amount"][0], text };
+    const flagFor = (role: Role = "amount"): string => `--column ${role}=${(all[role][0]?.position ?? 0) + 1}`;
+    const text = `the legs could be in ${shape.join(", ")} or in ${second.join(", ")}; choose with ${flagFor(one)} or ${flagFor(other)}`;
+    const [column] = all[other ?? "amount"];
+    // Next to its debits and credits, a bank's amount may lack its sign, or be in another currency.
+    const proposal = isBank && column ? { column: [{ debit: String(column.position + 1) }] } : undefined;
+    return { column, text, proposal };
   }
   if (makesReferences && shape.includes("account"))
     return {
@@ -195,6 +230,7 @@ function shapeOf(all: Candidates, options: FileOptions, present: string): readon
     return {
       column: side,
       text: `a side can turn a payment round; if it is that of the account in ${quoted(all.to[0]?.title ?? "")}, ${remedy}`,
+      proposal: { column: [{ side: String(side.position + 1) }] },
     };
   }
   return [
@@ -204,7 +240,7 @@ function shapeOf(all: Candidates, options: FileOptions, present: string): readon
   ];
 }
 
-export function columnsOf(cells: readonly string[], line: number, choice: ColumnChoice): Columns | Mistake {
+export function columnsOf(cells: readonly string[], line: number, choice: ColumnChoice): Columns | ColumnsMistake {
   const { options } = choice;
   const { all, joined } = candidatesOf(cells, choice);
   const present = `The columns are ${cells.slice(0, 30).map(quoted).join(", ")}`;
@@ -240,6 +276,7 @@ export function columnsOf(cells: readonly string[], line: number, choice: Column
       line,
       column: other,
       text: `this column or ${quoted(one.title)} could be the ${role}; choose with ${flags}`,
+      proposal: { column: [{ [role]: String(one.position + 1) }] },
     };
   }
   return columns;

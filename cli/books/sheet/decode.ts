@@ -44,7 +44,15 @@ export function encodingOf(pieces: Pieces, named: string | undefined): string {
   }
   const remedy =
     "save the file as CSV UTF-8, or name its encoding with --encoding, such as windows-1252 for Western Europe, windows-1250 for Central Europe, utf-16 or utf-16be";
-  throw new Unreadable({ line, text: `this line is not ${encoding.toUpperCase()}; ${remedy}` });
+  // Nearly any bytes are valid UTF-16, but only the right order has line ends.
+  const fits = (other: string): boolean =>
+    isText(pieces, other) && decoded(pieces, other).some((piece) => lineEndsIn(piece) > 0);
+  const proposed = (named ?? marked) ? undefined : ["windows-1252", "windows-1250", "utf-16le", "utf-16be"].find(fits);
+  throw new Unreadable({
+    line,
+    text: `this line is not ${encoding.toUpperCase()}; ${remedy}`,
+    proposal: proposed === undefined ? undefined : { encoding: proposed },
+  });
 }
 
 /** The parser's option `bom` knows the marks of UTF-8 and UTF-16LE. It does not decode the file, since it accepts broken bytes. */

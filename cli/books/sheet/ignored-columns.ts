@@ -1,7 +1,8 @@
 /** Watches the columns that are not imported for cells that would change a row's meaning. Titles vary too much to rely on them alone. */
 import { directionOf, sideOf, signOf } from "./amounts.ts";
-import { normalTitle, unusedColumns } from "./columns.ts";
+import { normalTitle, ofOriginal, unusedColumns } from "./columns.ts";
 import { type Column, type Mistake, quoted } from "./mistakes.ts";
+import type { FileOptions } from "./options.ts";
 import type { Row } from "./read-table.ts";
 import type { Sheet } from "./stage-rows.ts";
 
@@ -11,6 +12,7 @@ type Suspicion = {
   readonly matters: (cell: string) => boolean;
   /** Continues a sentence about the cell, and ends with a remedy. */
   readonly text: string;
+  readonly proposal?: FileOptions;
   /** True if the column does not matter as long as it only repeats the amounts' signs. */
   readonly yieldsToSigns?: boolean;
 };
@@ -20,23 +22,35 @@ export type Watch = Suspicion & {
   readonly column: Column;
   readonly signs: { readonly incoming: Set<number>; readonly outgoing: Set<number> };
   lead: number;
+  /** True if a cell is empty, or not of this kind. */
+  hasOthers?: boolean;
   first?: Mistake;
 };
 
 const codes = new Set(Intl.supportedValuesOf("currency"));
 const notBooked =
   /^(pending|failed|declined|denied|rejected|reverted|cancell?ed|void(ed)?|draft|deleted|unposted|(umsatz )?vorgemerkt|storniert|annulée?|en attente)$/i;
-const ofOriginal = /\b(orig|foreign|fremd|ursprung|fx\b)/;
 const ofTax = /\b(vat|tax|gst|ust|mwst|tva|iva|btw)(code)?\b|steuer/;
 const always = (): boolean => true;
 
-function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: Column): Suspicion[] {
+/** True if a column of currencies with this title belongs to other amounts than the imported ones. `unused` are the titles of `unusedColumns`. */
+function isOfOtherAmounts({ columns, style, options }: Sheet, title: string, unused: readonly string[]): boolean {
+  const ownAmount = title.replace("currency", "amount");
+  if (title === "idevise" || (ownAmount !== title && unused.includes(ownAmount))) return true;
+  const amountTitle = normalTitle((columns.amount ?? columns.debit)?.title ?? "", style.currency);
+  if (!ofOriginal.test(title) || ofOriginal.test(amountTitle)) return false;
+  // If a bank's export has no column of original amounts, its plain "Amount" may be that column.
+  const mayBeOriginal = options.account !== undefined && columns.amount !== undefined;
+  return !mayBeOriginal || unused.some((other) => other !== title && ofOriginal.test(other));
+}
+
+function suspicionsOf(sheet: Sheet, column: Column, unused: readonly string[]): Suspicion[] {
+  const { columns, options } = sheet;
+  const { currency } = sheet.style;
   const [title, number] = [normalTitle(column.title, currency), column.position + 1];
   // The legs of a journal have to add up to 0, which exposes a missed side or fee.
   const isUnchecked = columns.account === undefined;
   let firstCell: string | undefined;
-  const amountTitle = normalTitle((columns.amount ?? columns.debit)?.title ?? "", currency);
-  const isOriginal = title === "idevise" || (ofOriginal.test(title) && !ofOriginal.test(amountTitle));
   const all: readonly (Suspicion | false)[] = [
     {
       fits: always,
@@ -45,7 +59,7 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
     },
     // A file such as a FEC has converted its amounts, and names the original currency next to them.
     columns.currency === undefined &&
-      !isOriginal && {
+      !isOfOtherAmounts(sheet, title, unused) && {
         fits: (cell) =>
           codes.has(cell.toUpperCase()) || /^\p{Sc}$/u.test(cell) || (/currency|ccy/.test(title) && !/\d/.test(cell)),
         matters: (cell) => !currency.signs.has(signOf(cell)),
@@ -59,6 +73,7 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
         // A payment debits its receiver anyway, so only another side gives other books.
         matters: (cell) => columns.to === undefined || sideOf(cell) !== 1,
         text: `looks like a side; ${columns.to ? `if it is that of the account in ${quoted(columns.to.title)}, ` : ""}add --column side=${number}`,
+        proposal: { column: [{ side: String(number) }] },
         yieldsToSigns: options.account !== undefined,
       },
     isUnchecked &&
@@ -81,8 +96,10 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
 }
 
 export function watchesOf(sheet: Sheet): Watch[] {
-  return unusedColumns(sheet).flatMap((column) =>
-    suspicionsOf(sheet, column).map((one) => ({
+  const unused = unusedColumns(sheet);
+  const titles = unused.map(({ title }) => normalTitle(title, sheet.style.currency));
+  return unused.flatMap((column) =>
+    suspicionsOf(sheet, column, titles).map((one) => ({
       ...one,
       column,
       signs: { incoming: new Set<number>(), outgoing: new Set<number>() },
@@ -94,10 +111,11 @@ export function watchesOf(sheet: Sheet): Watch[] {
 /** `sign` is that of the row's amount: -1, 0 or 1. */
 export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: number): void {
   for (const watch of watches) {
-    const { column, fits, matters, text } = watch;
+    const { column, fits, matters, text, proposal } = watch;
     const cell = cells[column.position]?.trim() ?? "";
+    const isFitting = cell !== "" && fits(cell);
+    watch.hasOthers ||= !isFitting;
     if (cell === "") continue;
-    const isFitting = fits(cell);
     watch.lead += isFitting ? 1 : -1;
     if (isFitting && watch.yieldsToSigns && sign !== 0)
       watch.signs[directionOf(cell) === 1 || sideOf(cell) === -1 ? "incoming" : "outgoing"].add(sign);
@@ -106,6 +124,7 @@ export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: 
         line,
         column,
         text: `${quoted(cell)} ${text}. If the column does not matter, add --ignore ${column.position + 1}`,
+        proposal,
       };
   }
 }
@@ -126,8 +145,12 @@ export function sidesShowBankSigns(watches: readonly Watch[]): boolean | undefin
   return sides.length === 0 ? undefined : sides.every(({ signs }) => isAsBank(signs));
 }
 
-export function findingsOf(watches: readonly Watch[], hasSigns: boolean): Mistake[] {
-  return watches.flatMap(({ first, lead, yieldsToSigns, signs }) =>
-    lead >= 0 && !(hasSigns && yieldsToSigns && repeatsSigns(signs)) ? (first ?? []) : [],
-  );
+export function findingsOf(watches: readonly Watch[], hasSigns: boolean, moneyIn: string | undefined): Mistake[] {
+  const hasOnlyTakings = ({ signs, hasOthers }: Watch): boolean =>
+    moneyIn === "positive" && !hasOthers && signs.outgoing.size === 0;
+  const yields = (watch: Watch): boolean => (hasSigns ? repeatsSigns(watch.signs) : hasOnlyTakings(watch));
+  return watches
+    .filter((watch) => watch.lead >= 0 && !(watch.yieldsToSigns && yields(watch)))
+    .map(({ first }) => first)
+    .filter((first) => first !== undefined);
 }

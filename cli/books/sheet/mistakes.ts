@@ -1,8 +1,15 @@
 /** The mistakes in a file, each with its place and its remedy. */
 import { visible } from "../../print-data.ts";
+import type { FileOptions } from "./options.ts";
 
-/** `line` counts from 1, as in an editor. */
-export type Mistake = { readonly line: number; readonly column?: Column | undefined; readonly text: string };
+export type Mistake = {
+  /** Counts from 1, as in an editor. */
+  readonly line: number;
+  readonly column?: Column | undefined;
+  readonly text: string;
+  /** Set if the file only lacks flags: one of the answers that `text` offers. */
+  readonly proposal?: FileOptions | undefined;
+};
 
 /** `position` counts from 0. */
 export type Column = { readonly position: number; readonly title: string };
@@ -29,11 +36,13 @@ export function addMistake(mistakes: Mistakes, mistake: Mistake): void {
   first.length = Math.min(first.length, shownMax);
 }
 
+export function showMistake(file: string, { line, column, text }: Mistake): string {
+  const across = column === undefined ? "" : `, column ${column.position + 1} (${shortened(column.title)})`;
+  return visible(`${file}, line ${line}${across}: ${text}`);
+}
+
 export function showMistakes(file: string, { first, count }: Mistakes): string {
-  const lines = first.map(({ line, column, text }) => {
-    const across = column === undefined ? "" : `, column ${column.position + 1} (${shortened(column.title)})`;
-    return visible(`${file}, line ${line}${across}: ${text}`);
-  });
+  const lines = first.map((mistake) => showMistake(file, mistake));
   const more = count > first.length ? `; these are the first ${first.length}` : "";
   return `${lines.join("\n")}\nNothing was sent: the file has ${count === 1 ? "1 mistake" : `${count} mistakes`}${more}.`;
 }

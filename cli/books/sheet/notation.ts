@@ -12,7 +12,7 @@ export type Notations<Name extends string> = {
   /** The cell's value in a normal form; undefined if the notation has no such value. */
   readonly read: (text: string, name: Name) => string | undefined;
   /** The flag that chooses among `names`. */
-  readonly flag: string;
+  readonly flag: "dates" | "decimal";
   /** The first cell that each notation cannot read, although another one can. */
   readonly refuted: Map<Name, Cell>;
   /** By pairs of names: the first cell that the two read differently. */
@@ -22,7 +22,7 @@ export type Notations<Name extends string> = {
 export function notationsOf<Name extends string>(
   names: readonly Name[],
   read: Notations<Name>["read"],
-  flag: string,
+  flag: Notations<Name>["flag"],
 ): Notations<Name> {
   return { names, read, flag, refuted: new Map(), differing: new Map() };
 }
@@ -55,9 +55,13 @@ export function chooseNotation<Name extends string>(notations: Notations<Name>):
   }
   const [cell] = left.flatMap((other) => differing.get(`${chosen} ${other}`) ?? []);
   if (cell === undefined) return chosen;
-  const readings = left.map((name) => `${flag} ${name} for ${read(cell.text, name)}`);
+  const readings = left.map((name) => `--${flag} ${name} for ${read(cell.text, name)}`);
+  // The shortest reading of an amount has no third decimal, which few books allow.
+  const lengthOf = (name: Name): number => read(cell.text, name)?.length ?? 0;
+  const [proposed] = left.toSorted((a, b) => lengthOf(a) - lengthOf(b));
   return {
     ...cell,
     text: `${quoted(cell.text)} is ambiguous, and no other row decides it; add ${readings.join(", or ")}`,
+    proposal: { [flag]: proposed },
   };
 }

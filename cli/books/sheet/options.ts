@@ -17,11 +17,21 @@ export type FileOptions = {
   /** The one account that the file is about, and the other side of its rows. */
   readonly account?: string;
   readonly counterpart?: string;
-  /** How that file marks money that comes into the account. */
-  readonly moneyIn?: "positive" | "negative" | "debit" | "credit";
+  /** How that file marks money that comes in: positive, negative, debit, credit, or values of its sides with commas between. */
+  readonly moneyIn?: string;
+  /** The values of its sides that mark money that leaves. */
+  readonly moneyOut?: string;
   /** The meaning of a minus in a row whose columns already give the direction. */
   readonly minus?: "ignore" | "reverse";
   /** The clearing account that balances the parts of an entry that is too large for one posting. */
   readonly split?: string;
   readonly allowRepeats?: boolean;
 };
+
+/** A flag of `more` replaces the same flag of `options`, and a column replaces those with the same meaning. */
+export function withFlags(options: FileOptions, more: FileOptions): FileOptions {
+  const { column: added = [] } = more;
+  const replaced = added.flatMap(Object.keys);
+  const kept = options.column?.filter((choice) => !Object.keys(choice).some((role) => replaced.includes(role))) ?? [];
+  return { ...options, ...more, column: [...kept, ...added] };
+}

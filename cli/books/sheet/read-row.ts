@@ -2,9 +2,11 @@
 import { readAmount } from "../../../sdk/decimals.ts";
 import { flawOfName, limits } from "../limits.ts";
 import { spellingKey, whyMisspelt } from "../references.ts";
-import { directionOf, readDecimal, sideOf, signOf, whyNoAmount } from "./amounts.ts";
+import { directionOf, hasSide, readDecimal, sideOf, signOf, whyNoAmount } from "./amounts.ts";
 import { readDay, whyNoDay } from "./dates.ts";
+import { namedDirection } from "./find-sides.ts";
 import { quoted, Unreadable } from "./mistakes.ts";
+import type { FileOptions } from "./options.ts";
 import type { Role } from "./roles.ts";
 import type { Notation, Sheet } from "./stage-rows.ts";
 import type { StagedRow } from "./staging.ts";
@@ -19,11 +21,13 @@ export type ReadRow = { readonly row: StagedRow; readonly day: string | undefine
 export class Wrong extends Error {
   readonly row: StagedRow;
   readonly role: Role;
+  readonly proposal: FileOptions | undefined;
 
-  constructor(row: StagedRow, role: Role, text: string) {
+  constructor(row: StagedRow, role: Role, text: string, proposal?: FileOptions) {
     super(text);
     this.row = row;
     this.role = role;
+    this.proposal = proposal;
   }
 }
 
@@ -109,7 +113,7 @@ function unitsOfRow(checking: Checking, row: StagedRow): bigint {
     return signOfDebit(checking, row) * (of("debit", debit) - of("credit", credit));
   }
   if (side !== undefined) {
-    const direction = account === undefined ? undefined : directionOf(side);
+    const direction = account === undefined ? undefined : (namedDirection(checking.options, side) ?? directionOf(side));
     const sign = direction ?? sideOf(side);
     if (sign === undefined) throw new Wrong(row, "side", `${quoted(side)} is not a side; write D or C`);
     return (
@@ -124,8 +128,8 @@ function unitsOfRow(checking: Checking, row: StagedRow): bigint {
 
 /** A bank calls a deposit a credit, and the holder's own cash book calls it a debit. */
 function signOfDebit({ options: { account, moneyIn }, columns }: Checking, { line }: StagedRow): bigint {
-  if (account === undefined || moneyIn === "debit") return 1n;
-  if (moneyIn === "credit") return -1n;
+  const sign = account === undefined ? 1 : sideOf(moneyIn ?? "");
+  if (sign !== undefined) return BigInt(sign);
   const text =
     columns.debit && columns.credit
       ? `add --money-in credit if deposits are in ${quoted(columns.credit.title)}, or --money-in debit if they are in ${quoted(columns.debit.title)}`
@@ -134,6 +138,7 @@ function signOfDebit({ options: { account, moneyIn }, columns }: Checking, { lin
     line,
     column: columns.side ?? columns.debit,
     text: `the direction depends on who wrote the file; ${text}`,
+    proposal: { moneyIn: "credit" },
   });
 }
 
@@ -145,14 +150,17 @@ function directedUnits(checking: Checking, row: StagedRow, role: Role): bigint {
   if (minus === "ignore") return -units;
   const remedy = "add --minus ignore if the sign only repeats it, or --minus reverse if the money went the other way";
   const text = `${quoted(row.cells[role] ?? "")} is negative, although the columns already give the direction; ${remedy}`;
-  throw new Unreadable({ line: row.line, column: checking.columns[role], text });
+  throw new Unreadable({ line: row.line, column: checking.columns[role], text, proposal: { minus: "ignore" } });
 }
 
-function unitsOf({ mark, style, decimals }: Checking, row: StagedRow, role: Role): bigint {
+function unitsOf({ mark, style, decimals, options }: Checking, row: StagedRow, role: Role): bigint {
   const cell = row.cells[role] ?? "";
   if (cell === "") throw new Wrong(row, role, "the amount is empty; fill it in, or delete the row if it has a balance");
   const decimal = readDecimal(cell, mark, style);
-  if (decimal === undefined) throw new Wrong(row, role, whyNoAmount(cell, mark, style));
+  if (decimal === undefined) {
+    const lacksFlag = options.account !== undefined && !style.hasSides && hasSide(cell, style.currency);
+    throw new Wrong(row, role, whyNoAmount(cell, mark, style), lacksFlag ? { moneyIn: "credit" } : undefined);
+  }
   if (decimal.search(/\.|$/) + decimals > limits.digits + (decimal.startsWith("-") ? 1 : 0))
     throw new Wrong(row, role, `${quoted(cell)} has more than ${limits.digits} digits with its decimals; correct it`);
   const units = readAmount(decimal, decimals);

@@ -5,6 +5,7 @@ import { type ColumnChoice, type Columns, columnsOf, knownTitles } from "./colum
 import { isDay } from "./dates.ts";
 import { lineEndsIn } from "./decode.ts";
 import { Unreadable } from "./mistakes.ts";
+import { proposeColumns } from "./propose-columns.ts";
 
 /** Returns the file's text from the start, each time it is called. */
 export type Text = () => Iterable<string>;
@@ -16,6 +17,8 @@ export type Table = { readonly delimiter: string; readonly titles: Row; readonly
 
 const delimiters = [",", ";", "\t", "|"];
 const headingLinesMax = 50;
+/** Enough to show what each column holds. */
+const sampledRowsMax = 100;
 const rowBytesMax = 1024 * 1024;
 /** As many as a spreadsheet has. */
 const cellsMax = 16_384;
@@ -72,14 +75,26 @@ export async function readRows(text: Text, delimiter: string, onRow: (row: Row) 
   });
 }
 
+/** Excel's `="007"` keeps leading zeros. macOS stores accents as characters of their own. */
+export function plainText(cell: string): string {
+  return cell
+    .trim()
+    .replace(/^="([^"]*)"$/, "$1")
+    .replaceAll(/\r\n?/g, "\n")
+    .normalize("NFC");
+}
+
 /** The row of titles is the first one that names the most kinds of columns. */
 export async function findTable(text: Text, choice: ColumnChoice): Promise<Table> {
   const { titlesLine, account } = choice.options;
   let best: { readonly delimiter: string; readonly titles: Row; readonly rank: number } | undefined;
   let broken: Unreadable | undefined;
   for (const delimiter of delimiters) {
+    let own: typeof best;
+    let hasDay = false;
     const onRow = (titles: Row): boolean => {
       if (titles.line > (titlesLine || headingLinesMax)) return true;
+      hasDay ||= titles.cells.length > 1 && titles.cells.some(isDay);
       const filled = titles.cells.filter((cell) => cell !== "").length;
       if (filled === 0 || titles.line < (titlesLine ?? 0) || /^sep=/i.test(titles.cells[0] ?? "")) return false;
       // Without a known title, the message should show the widest row.
@@ -90,14 +105,17 @@ export async function findTable(text: Text, choice: ColumnChoice): Promise<Table
           ? (titles.cells.some(isDay) ? cellsMax : 0) + titles.cells.length
           : known > 1
             ? 1000 * known
-            : Math.min(filled, 999);
-      if (rank > (best?.rank ?? 0)) best = { delimiter, titles, rank };
+            : Math.min(filled, 499);
+      if (rank > (own?.rank ?? 0)) own = { delimiter, titles, rank };
       return false;
     };
     await readRows(text, delimiter, onRow).catch((error: unknown) => {
       if (!(error instanceof Unreadable)) throw error;
       broken ??= error;
     });
+    // Decimal commas make wide rows too, but leave no date in a cell of its own.
+    if (own !== undefined && own.rank < 500 && hasDay) own = { ...own, rank: own.rank + 500 };
+    if ((own?.rank ?? 0) > (best?.rank ?? 0)) best = own;
   }
   const nothing = !titlesLine
     ? "the file is empty; export the table again"
@@ -116,8 +134,15 @@ export async function findTable(text: Text, choice: ColumnChoice): Promise<Table
       line: titles.line,
       column: date,
       text: `this is a posting, so the file has no titles; ${remedy}`,
+      proposal: { titlesLine: 0 },
     });
   }
-  if ("text" in columns) throw new Unreadable(columns);
-  return { delimiter, titles, columns };
+  if (!("text" in columns)) return { delimiter, titles, columns };
+  if (columns.missing === undefined) throw new Unreadable(columns);
+  const rows: (readonly string[])[] = [];
+  await readRows(text, delimiter, ({ line, cells }) => {
+    if (line > titles.line && cells.some(isDay)) rows.push(cells);
+    return line > titles.line + sampledRowsMax;
+  });
+  throw new Unreadable({ ...columns, proposal: proposeColumns(titles.cells, rows, columns.missing, choice.currency) });
 }

@@ -7,7 +7,7 @@ import type { Role } from "./roles.ts";
 const orders = { dmy: "day, month, year", mdy: "month, day, year", ymd: "year, month, day", serial: "serial numbers" };
 
 function meaningOf({ columns, order, hasOrder, mark, options }: Checking, role: Role): string {
-  const { account, moneyIn = "positive", minus, prefix } = options;
+  const { account, moneyIn = "positive", moneyOut, minus, prefix } = options;
   const number = `with a decimal ${mark}${minus === undefined ? "" : minus === "ignore" ? ", without its sign" : ", reversed by a minus"}`;
   switch (role) {
     case "date":
@@ -21,6 +21,13 @@ function meaningOf({ columns, order, hasOrder, mark, options }: Checking, role: 
     case "debit":
     case "credit":
       return `${account === undefined ? role : `money ${role === moneyIn ? "into" : "out of"} ${account}`}, ${number}`;
+    case "side":
+      if (account === undefined) return role;
+      return [
+        role,
+        ...(moneyIn === "positive" || moneyIn === "negative" ? [] : [`money into ${account} is ${moneyIn}`]),
+        ...(moneyOut === undefined ? [] : [`money out of ${account} is ${moneyOut}`]),
+      ].join("; ");
     case "amount":
       return `amount, ${number}${account === undefined || columns.side !== undefined ? "" : `; money into ${account} is ${moneyIn}`}`;
     default:

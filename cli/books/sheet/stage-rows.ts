@@ -4,11 +4,12 @@ import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
 import { hasFreeText, knownTitles, positionsOf, unusedColumns } from "./columns.ts";
 import { assumedOrders, type DateOrder, isDay, readDay } from "./dates.ts";
+import { emptySigns, flawOfDirection, observeSigns } from "./find-sides.ts";
 import { findingsOf, sidesShowBankSigns, watchesOf, watchRow } from "./ignored-columns.ts";
 import { addMistake, type Mistake, type Mistakes, quoted, Unreadable } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
 import type { FileOptions } from "./options.ts";
-import { type Row, readRows, type Table, type Text } from "./read-table.ts";
+import { plainText, type Row, readRows, type Table, type Text } from "./read-table.ts";
 import { type Role, roles, separators } from "./roles.ts";
 import type { Staging } from "./staging.ts";
 
@@ -19,6 +20,8 @@ export type Notation = {
   readonly mark: DecimalMark;
   /** True if a column of sides, or else a majority of negative amounts, shows that a minus marks money that leaves the account. */
   readonly hasBankSigns: boolean;
+  /** In a file about one account: true if an amount has a minus. */
+  readonly hasSigns: boolean;
 };
 
 export type Sheet = Table & {
@@ -34,14 +37,15 @@ export type Sheet = Table & {
 export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | undefined> {
   const { titles, columns, style, staging, mistakes, options } = sheet;
   const { dates, decimal } = options;
-  const orders = notationsOf(dates === undefined ? assumedOrders : [dates], readDay, "--dates");
+  const orders = notationsOf(dates === undefined ? assumedOrders : [dates], readDay, "dates");
   const marks = notationsOf(
     decimal === undefined ? decimalMarks : [decimal],
     (cell, mark) => readDecimal(cell, mark, style),
-    "--decimal",
+    "decimal",
   );
   const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined ? watchesOf(sheet) : []];
-  let [count, stretch, section, above, lastDate, hasSigns] = [0, 0, 0, "", "", false];
+  let [count, stretch, section, above, lastDate] = [0, 0, 0, "", ""];
+  const signs = emptySigns(sheet);
   let signsSum = 0;
   const isFreeText = hasFreeText(sheet);
   const kept = options.account === undefined ? undefined : unusedColumns(sheet);
@@ -51,7 +55,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     const flaw = flawOfRow(sheet, row);
     if (flaw !== undefined) return void addMistake(mistakes, flaw);
     const cells = cellsOf(row);
-    const sign = options.account === undefined ? 0 : signOfAmount(cells.amount ?? "", style);
+    const sign = observeSigns(sheet, signs, row);
     watchRow(watches, row, sign);
     const { date = "" } = cells;
     const reference = (isFreeText ? undefined : cells.reference) ?? String(count);
@@ -59,14 +63,15 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     lastDate = date;
     for (const role of ["amount", "debit", "credit"] as const)
       if (cells[role]) observeCell(marks, { line, column: columns[role], text: cells[role] });
-    hasSigns ||= sign < 0;
     signsSum += sign;
     const isContinued = reference === "" && above !== "" && columns.account !== undefined;
     if (reference === "" && !isContinued) {
       const or =
         columns.account === undefined ? ". If this column does not identify payments, add --derive-references" : "";
       const remedy = `fill it in, or delete the row if it has totals or remarks${or}`;
-      return void addMistake(mistakes, { line, column: columns.reference, text: `the reference is empty; ${remedy}` });
+      const proposal = columns.account === undefined && isDay(date) ? { deriveReferences: true } : undefined;
+      const text = `the reference is empty; ${remedy}`;
+      return void addMistake(mistakes, { line, column: columns.reference, text, proposal });
     }
     if (!isContinued && reference !== above) [stretch, above] = [stretch + 1, reference];
     const unused = kept?.map(({ position }) => plainText(row.cells[position] ?? ""));
@@ -80,8 +85,11 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   });
   if (count === 0)
     addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
-  for (const finding of findingsOf(watches, hasSigns)) addMistake(mistakes, finding);
-  if (mistakes.count === 0) checkSigns(sheet, hasSigns);
+  const hasSigns = signs.forms.has("minus");
+  const findings = findingsOf(watches, hasSigns, options.moneyIn);
+  for (const finding of findings) addMistake(mistakes, finding);
+  const flaw = findings.some(({ proposal }) => proposal) ? undefined : flawOfDirection(sheet, signs);
+  if (flaw !== undefined) addMistake(mistakes, flaw);
   // An export with three decimals would be ambiguous.
   const isExported =
     sheet.writer === "export" && sheet.delimiter === "," && decimal === undefined && !marks.refuted.has("point");
@@ -89,24 +97,9 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   for (const one of [order, mark]) if (typeof one !== "string") addMistake(mistakes, one);
   const hasOrder = dates !== undefined || orders.refuted.size > 0;
   const hasBankSigns = sidesShowBankSigns(watches) ?? signsSum < 0;
-  return typeof order === "string" && typeof mark === "string" ? { order, hasOrder, mark, hasBankSigns } : undefined;
-}
-
-/** The decimal mark is not known yet, and does not change the sign. */
-function signOfAmount(cell: string, style: AmountStyle): number {
-  const readings = decimalMarks.map((mark) => readDecimal(cell, mark, { ...style, hasSides: false }));
-  return Math.sign(Number(readings.find((decimal) => decimal !== undefined) ?? 0));
-}
-
-/** In a file about one account, `--money-in` has to fit the way in which the amounts are written. */
-function checkSigns({ options: { account, moneyIn }, columns, titles, mistakes }: Sheet, hasSigns: boolean): void {
-  if (account === undefined || columns.amount === undefined || columns.side !== undefined) return;
-  if (hasSigns && (moneyIn === "debit" || moneyIn === "credit"))
-    addMistake(mistakes, {
-      line: titles.line || 1,
-      column: columns.amount,
-      text: "the amounts have signs, not sides; use --money-in positive or --money-in negative",
-    });
+  return typeof order === "string" && typeof mark === "string"
+    ? { order, hasOrder, mark, hasBankSigns, hasSigns }
+    : undefined;
 }
 
 function cellReader({ columns, writer }: Sheet): (row: Row) => Partial<Record<Role, string>> {
@@ -144,7 +137,12 @@ function checkHeading({ titles, columns, style, options }: Sheet, { line, cells 
     if (position < 0 || !isWide || !way.some((cell, i) => i !== position && isNumber(cell))) continue;
     const remedy = `import each export as a file of its own. If it only belongs to a heading, add --titles-line ${titles.line}`;
     const text = `this looks like a posting, but is above the titles in line ${titles.line}; ${remedy}`;
-    throw new Unreadable({ line, column: { position, title: way[position] ?? "" }, text });
+    throw new Unreadable({
+      line,
+      column: { position, title: way[position] ?? "" },
+      text,
+      proposal: { titlesLine: titles.line },
+    });
   }
 }
 
@@ -158,15 +156,6 @@ function isTitles({ titles, columns, options, style }: Sheet, { line, cells }: R
   if (knownTitles(cells, { options: { ...options, column: [] }, currency: style.currency }) < 3) return false;
   const text = `these titles differ from those in line ${titles.line}; import each export as a file of its own`;
   throw new Unreadable({ line, column: { position, title: cells[position] || "no title" }, text });
-}
-
-/** Excel's `="007"` keeps leading zeros. macOS stores accents as characters of their own. */
-function plainText(cell: string): string {
-  return cell
-    .trim()
-    .replace(/^="([^"]*)"$/, "$1")
-    .replaceAll(/\r\n?/g, "\n")
-    .normalize("NFC");
 }
 
 function flawOfRow({ titles, columns, delimiter, writer }: Sheet, { line, cells }: Row): Mistake | undefined {

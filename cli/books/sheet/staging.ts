@@ -41,6 +41,8 @@ export type Staging = Disposable & {
   readonly addPosting: (posting: CheckedPosting) => CheckedPosting | undefined;
   readonly hasPosting: (ref: string) => boolean;
   readonly postings: () => Iterable<CheckedPosting>;
+  /** Forgets everything but the file's bytes, so that they can be read with other flags. */
+  readonly clear: () => void;
 };
 
 const schema = `PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
@@ -100,6 +102,10 @@ export function openStaging(): Staging {
     },
     hasPosting: (ref) => withRef.get(ref) !== undefined,
     postings: () => parsed("SELECT json FROM posting ORDER BY rowid"),
+    clear: () => {
+      db.exec("DELETE FROM row; DELETE FROM account; DELETE FROM equal; DELETE FROM posting");
+      run = { day: "", section: 0, line: 0 };
+    },
     [Symbol.dispose]: () => db.close(),
   };
 }
