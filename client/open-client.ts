@@ -11,7 +11,7 @@ import { idleCheckMs } from "../config/links.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { configurationOf } from "../wire/configuration.ts";
-import type { Checked, Configuration, Member } from "../wire/types.ts";
+import type { Checked, Configuration } from "../wire/types.ts";
 import { connect, type JunoClient, scaledLimits } from "./client.ts";
 
 /** Which client to act as: the one of `config`, or the one with the id `client` in the cluster's folder `dir`, by default the first. */
@@ -75,17 +75,6 @@ async function connectAs(
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
-}
-
-/** All members that a client knows from its files; none if these have a mistake. */
-export function readMembers(which: WhichClient, env: Environment): readonly Member[] {
-  const configuration = readConfiguration(which, env);
-  return configuration === undefined ? [] : membersIn(configuration);
-}
-
-/** Clients come first, so that one of them wins if a name is used twice. */
-export function membersIn({ clients, admins, validators }: Configuration): readonly Member[] {
-  return [...clients, ...admins, ...validators];
 }
 
 /** The newest configuration in a client's files; undefined if these have a mistake. */

@@ -140,10 +140,13 @@ function wayOf(proven: ProvenChanges): readonly InForce[] {
 
 /** The hash alone is not enough: the same change of a forged configuration gives other members. */
 function isSame(one: InForce, other: InForce): boolean {
-  return (
-    sameBytes(one.origin.hash, other.origin.hash) &&
-    sameBytes(encodeConfiguration(one.configuration), encodeConfiguration(other.configuration))
-  );
+  return sameBytes(one.origin.hash, other.origin.hash) && sameBytes(comparedBytes(one), comparedBytes(other));
+}
+
+/** A stored configuration may lack the names of removed members. */
+function comparedBytes({ configuration }: InForce): Uint8Array {
+  const retired = configuration.retired.map((key) => ({ ...key, name: undefined }));
+  return encodeConfiguration({ ...configuration, retired });
 }
 
 function membersBy(founding: Founding, proven: ProvenChanges, trusted: InForce | undefined): Checked<Members> {

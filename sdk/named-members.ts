@@ -1,16 +1,17 @@
-/** The members of a configuration, with the principals that they are in contracts. */
+/** The members of a configuration, and its removed clients and admins, with the principals that they are in contracts. */
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { NamedMember } from "../hopper/json/member-names.ts";
-import type { Configuration } from "../wire/types.ts";
+import type { Configuration, Member } from "../wire/types.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { membersOf } from "./members.ts";
 
 export const memberRoles = ["validator", "standby", "client", "admin"] as const;
+export const removedRoles = ["removed client", "removed admin"] as const;
 
 export type ListedMember = Required<NamedMember> & {
-  readonly role: (typeof memberRoles)[number];
+  readonly role: (typeof memberRoles | typeof removedRoles)[number];
   readonly id: number;
 };
 
@@ -37,17 +38,29 @@ export function principalOfKey(publicKey: Uint8Array): string {
 function listOf({ validators, standbys, clients, admins, retired }: Configuration): readonly ListedMember[] {
   const groups = { validator: validators, standby: standbys, client: clients, admin: admins };
   const retiredOf = Map.groupBy(retired, ({ role, id }) => `${role} ${id}`);
-  return memberRoles.flatMap((role) =>
-    groups[role].map(({ id, name, publicKey }) => {
-      const old = retiredOf.get(`${role === "client" || role === "admin" ? role : "node"} ${id}`) ?? [];
-      const replaced = old.toSorted((a, b) => a.lastIndex - b.lastIndex).map((one) => one.publicKey);
-      const key = principalOfKey(publicKey);
-      const lasting = old.find(({ isPrincipal }) => isPrincipal);
-      const principal = lasting === undefined ? key : principalOfKey(lasting.publicKey);
-      const publicKeys = [...replaced, publicKey].map((one) => bytesToHex(one));
-      return { role, id, name, principal, key, former: replaced.map(principalOfKey), publicKeys };
+  const present = memberRoles.flatMap((role) =>
+    groups[role].map((member) => {
+      const kind = role === "client" || role === "admin" ? role : "node";
+      return listed(role, member, retiredOf.get(`${kind} ${member.id}`) ?? []);
     }),
   );
+  const removed = retired.flatMap((last) => {
+    const { role, id, name, publicKey } = last;
+    if (name === undefined) return [];
+    const earlier = retiredOf.get(`${role} ${id}`)?.filter((key) => key !== last) ?? [];
+    return listed(role === "admin" ? "removed admin" : "removed client", { id, name, publicKey }, earlier);
+  });
+  return [...present, ...removed];
+}
+
+function listed(role: ListedMember["role"], member: Member, old: Configuration["retired"]): ListedMember {
+  const { id, name, publicKey } = member;
+  const replaced = old.toSorted((a, b) => a.lastIndex - b.lastIndex).map((one) => one.publicKey);
+  const key = principalOfKey(publicKey);
+  const lasting = old.find(({ isPrincipal }) => isPrincipal);
+  const principal = lasting === undefined ? key : principalOfKey(lasting.publicKey);
+  const publicKeys = [...replaced, publicKey].map((one) => bytesToHex(one));
+  return { role, id, name, principal, key, former: replaced.map(principalOfKey), publicKeys };
 }
 
 /** The principal of the member who has or had this key; undefined if the members lack that key. */

@@ -32,7 +32,12 @@ export type Members = {
 };
 
 /** SHA-256 of a member's old and new public key, each as a string of 32 characters below 256. */
-export type KeyChange = { readonly from: string; readonly to: string };
+export type KeyChange = {
+  readonly from: string;
+  readonly to: string;
+  /** Only in a recovery: `to` replaces any policy of `from`. If both are equal, `from` has none any more. */
+  readonly isReclaimed?: boolean;
+};
 
 const policyGas = 1_000_000;
 
@@ -56,6 +61,11 @@ export function replaceKey(machine: Machine, { from, to }: KeyChange, now: numbe
   for (const key of former) policies.set(keyPrincipal(key), keyPrincipal(to));
 }
 
+export function reclaimKey({ own: { policies } }: Machine, { from, to }: KeyChange): void {
+  if (from === to) removeRow(policies, keyPrincipal(from));
+  else policies.set(keyPrincipal(from), keyPrincipal(to));
+}
+
 /** From rules 3 on, those who approve changes sign for `key("consortium")`. */
 export function appointConsortium({ rules, own, sha256 }: Machine, { approvers }: Members): void {
   if (rules.number < 3 || approvers === undefined) return;
@@ -63,7 +73,7 @@ export function appointConsortium({ rules, own, sha256 }: Machine, { approvers }
   own.policies.set(consortium(sha256), [principal.atLeast, approvers.threshold, { items }]);
 }
 
-function keyPrincipal(hash: string): Data {
+export function keyPrincipal(hash: string): Data {
   return [principal.key, { bytes: hash }];
 }
 
@@ -87,7 +97,7 @@ export function forgetApplied({ rules, own, applied }: Machine, now: number): vo
   for (const { key } of applied.unsortedRows()) removeRow(applied, key as number);
 }
 
-function removeRow(table: Table, key: number): void {
+function removeRow(table: Table, key: number | Data): void {
   const row = table.row(key);
   if (row !== undefined) table.remove(row);
 }

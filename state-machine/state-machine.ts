@@ -21,6 +21,7 @@ import {
   forgetValidators,
   type KeyChange,
   type Members,
+  reclaimKey,
   replaceKey,
 } from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
@@ -206,7 +207,9 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       hash = undefined;
       lastGas = 0;
       setPayer(contracts.machine, undefined);
-      for (const keys of replaced) replaceKey(contracts.machine, keys, now, present.retired);
+      for (const keys of replaced)
+        if (keys.isReclaimed) reclaimKey(contracts.machine, keys);
+        else replaceKey(contracts.machine, keys, now, present.retired);
       forgetValidators(own, present.members, next, now);
       forgetApplied(contracts.machine, now);
       // Under rules 1 and 2 the time stays as it is until a validator's next command, and may then go back.

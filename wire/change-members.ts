@@ -94,8 +94,8 @@ function requireKey(checks: ChangeChecks, draft: Draft, { possession }: Put, { n
     refuse(`the new key of "${name}" did not sign its card`);
 }
 
-function retire(draft: Draft, group: Group, { id, publicKey }: Member, lastIndex: LogIndex): void {
-  const retired = { role: retiredRoleOf(group), id, publicKey, lastIndex };
+function retire(draft: Draft, group: Group, { id, publicKey }: Member, lastIndex: LogIndex, name?: string): void {
+  const retired = { role: retiredRoleOf(group), id, publicKey, lastIndex, ...(name !== undefined && { name }) };
   draft.retired = [...draft.retired, retired].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
 }
 
@@ -113,8 +113,9 @@ function markPrincipal(draft: Draft, { role, consent }: Put, old: Member): void 
     );
 }
 
+/** Only tools read the name of a removed client or admin, so that they give it to nobody else. It decides no outcome. */
 export function remove(draft: Draft, group: Group, member: Member, index: LogIndex): void {
-  retire(draft, group, member, index);
+  retire(draft, group, member, index, retiredRoleOf(group) === "node" ? undefined : member.name);
   setGroup(
     draft,
     group,

@@ -17,6 +17,8 @@ export type ListedOrigin = {
     readonly publicKey: string;
     readonly lastIndex: number;
     readonly isPrincipal?: boolean;
+    readonly name?: string;
+    readonly isReclaimed?: boolean;
   }[];
 };
 

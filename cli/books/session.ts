@@ -9,10 +9,12 @@ import {
   anyOf,
   keysNamed,
   keysOfAnyOne,
+  keysWritten,
   nameOfPrincipal,
   organisationOf,
   principalNamed,
 } from "../../hopper/json/member-names.ts";
+import { readValue } from "../../hopper/json/read-value.ts";
 import { type Books, booksOf } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
@@ -74,7 +76,10 @@ export async function withSession(
 }
 
 async function membersAt(gateway: Gateway): Promise<readonly ListedMember[]> {
-  return (await gateway.json<{ members: ListedMember[] }>("/v1/members")).members;
+  const { members, removed = [] } = await gateway.json<{ members: ListedMember[]; removed?: ListedMember[] }>(
+    "/v1/members",
+  );
+  return [...members, ...removed];
 }
 
 function patient(gateway: Gateway, seconds: number): Gateway {
@@ -139,18 +144,20 @@ export function ownPrincipal(session: Session): JsonValue | undefined {
   return named?.ok ? named.value : key;
 }
 
-/** Reads a name, `gateway`, `key:HASH`, or JSON. Several, with commas between them, mean any one of them. */
+/** Reads a name, `gateway`, `key:HASH`, JSON, or Hopper's notation. Several, with commas between them, mean any one of them. */
 export function principalOfFlag({ members, gatewayClient }: Session, flag: string, written: string): JsonValue {
   const checked = <T>(read: Checked<T>): T => {
     if (read.ok) return read.value;
     throw new Stop(visible(`${flag}: ${read.reason}`));
   };
   if (written.startsWith("{")) return checked(principalOfJson(members, written));
+  const noted = written.startsWith("atLeast(") ? readValue(written) : undefined;
+  if (noted !== undefined) return checked(principalOfJson(members, JSON.stringify(noted)));
   const parts = written
     .split(",")
     .map((part) => part.trim().replace(/^@/, ""))
     .map((name) => (name === "gateway" && !keysNamed(members, name).ok ? (gatewayClient?.principal ?? name) : name));
-  return anyOf(parts.flatMap((name) => (/^key:[\da-f]{64}$/.test(name) ? name : checked(keysNamed(members, name)))));
+  return anyOf(parts.flatMap((name) => checked(keysWritten(members, name))));
 }
 
 /** In the form that `principalOfFlag` reads. */

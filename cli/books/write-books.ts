@@ -3,12 +3,14 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
 import { standardSource } from "../../client/find-source.ts";
-import { membersIn, readIdentity, readMembers } from "../../client/open-client.ts";
+import { readIdentity } from "../../client/open-client.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { rulesOfStandard } from "../../hopper/ir/standard-versions.ts";
 import type { JsonValue } from "../../hopper/json/interface.ts";
+import { isRemoved } from "../../hopper/json/member-names.ts";
 import { booksModule, gasOfPosting, postingCall, startOfDay } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
+import { namedMembersOf } from "../../sdk/named-members.ts";
 import type { Book, Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
@@ -19,6 +21,7 @@ import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
 import { olderRulesText } from "../contract/faulty-modules.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { knownMembers } from "../known-members.ts";
 import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
 import { compare, whyRestored } from "./compare.ts";
@@ -307,17 +310,18 @@ export async function writeForSigning(session: Session, flags: WriteFlags, call:
   if (!identity.ok) throw new Stop(identity.reason);
   const asked = await askConfiguration(context, flags, true);
   if (!asked.ok) throw new Stop(asked.reason, asked.code);
-  const members = asked.value === undefined ? readMembers(flags, context.process.env) : membersIn(asked.value);
+  const members = asked.value === undefined ? knownMembers(context, flags) : namedMembersOf(asked.value);
   const others = cosigner.map((name) => {
-    const member = members.find((one) => one.name === name.replace(/^@/, ""));
-    if (member !== undefined) return member.publicKey;
+    const principal = principalOfFlag({ ...session, members }, "--cosigner", name);
+    const publicKey = members.find((member) => member.principal === principal && !isRemoved(member))?.publicKeys.at(-1);
+    if (publicKey !== undefined) return publicKey;
     throw new Stop(
-      `--cosigner: "${visible(name)}" is not a member; the members are ${members.map((one) => one.name).join(", ")}`,
+      `--cosigner: "${visible(name)}" is not one client or admin; of an organisation, name the client that signs`,
     );
   });
   const command = await resolveCall(createKnownModules(), call);
   if (!command.ok) throw new Stop(command.reason);
-  const keys = [...new Set([identity.value.publicKey, ...others].map((key) => bytesToHex(key)))];
+  const keys = [...new Set([bytesToHex(identity.value.publicKey), ...others])];
   const until = (await books.list({ name: "" })).index + signingEntries;
   await sendOrPropose(context, { ...flags, output: "table", keys, until, out }, command.value);
 }

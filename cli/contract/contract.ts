@@ -22,6 +22,7 @@ import { askMembers, proposalMs } from "./ask-members.ts";
 import { askModules, type Unlisted } from "./ask-modules.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
 import { faultyText } from "./faulty-modules.ts";
+import { policyCommand } from "./policy-command.ts";
 import type { ReceiptFlag, SendFlags } from "./send.ts";
 
 export type CallFlags = SendFlags &
@@ -107,7 +108,8 @@ export async function contractPolicy(
   const session = startSession({ sha256, find: () => undefined }, emptySource);
   if ("refused" in session) throw new Error("assert: an empty module checks");
   const text = `(${principalOf(who)}, ${principalOf(policy)})`;
-  const members = await askMembers(this, flags, namesUsedIn(text).length > 0);
+  // A removal depends on the member's present key.
+  const members = await askMembers(this, flags, who === policy || namesUsedIn(text).length > 0);
   if (!members.ok) return fail(this, members.code, members.reason);
   const both = resolveNames(members.value, text);
   if (!both.ok) return fail(this, exitCodes.usage, both.reason);
@@ -126,5 +128,5 @@ export async function contractPolicy(
   const dead = deadKeyIn(members.value, text);
   if (dead !== undefined) return fail(this, exitCodes.usage, dead);
   const [, of, by] = value as Data;
-  await sendOrPropose(this, flags, { kind: "policy", who: of as Data, policy: by as Data });
+  await sendOrPropose(this, flags, policyCommand(members.value, of as Data, by as Data));
 }

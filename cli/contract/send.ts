@@ -19,6 +19,8 @@ import { saveReceipt } from "./save-receipt.ts";
 import { sendWhole } from "./send-whole.ts";
 
 export type SendFlags = ClientFlags & { readonly output: OutputForm };
+/** For a verb whose output is about something else: only refusals are printed, to stderr. */
+export type Quiet = { readonly isQuiet?: boolean };
 /** The file for the receipt of the last command. */
 export type ReceiptFlag = { readonly receipt?: string };
 
@@ -48,7 +50,7 @@ export async function send(this: Context, flags: SendFlags, ...commands: readonl
 /** Sends commands one after the other, prints their results, and sets the exit code. */
 export async function sendPayloads(
   context: Context,
-  flags: SendFlags & ReceiptFlag,
+  flags: SendFlags & ReceiptFlag & Quiet,
   commands: readonly (string | Uint8Array)[],
 ): Promise<void> {
   await withClient(context, flags, async (client, signal) => {
@@ -63,8 +65,11 @@ export async function sendPayloads(
 }
 
 /** Prints the results of the first of `count` commands, and sets the exit code. */
-export function printSent(context: Context, { output }: SendFlags, items: readonly Sent[], count: number): void {
-  context.process.stdout.write(renderItems(output, items.filter(shown(output)), asText));
+export function printSent(context: Context, flags: SendFlags & Quiet, items: readonly Sent[], count: number): void {
+  const { output, isQuiet } = flags;
+  const refused = items.filter((item) => !("pending" in item) && !item.ok);
+  if (!isQuiet) context.process.stdout.write(renderItems(output, items.filter(shown(output)), asText));
+  else if (refused.length > 0) context.process.stderr.write(`${asText(refused)}\n`);
   report(context, items, count);
 }
 

@@ -1,15 +1,16 @@
-/** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
+/** `juno publishers` and `demo`, and how the admins sign such short forms of `contract policy`. */
 
 import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readIdentity } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
-import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
+import { keysWritten } from "../../hopper/json/member-names.ts";
 import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { signWith } from "../../pools/signing-key.ts";
 import { listOf } from "../../sdk/list-of.ts";
+import { namedMembersOf } from "../../sdk/named-members.ts";
 import { contractsOffText } from "../../state-machine/application.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
@@ -17,9 +18,9 @@ import { approversOf, thresholdOf } from "../../wire/configuration.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
-import { askPolicies, findHolder, mayRevoke, openGrants, reportOpenGrants } from "../contract/open-grants.ts";
+import { principalOfText } from "../contract/policy-command.ts";
 import { writeProposal } from "../contract/proposal.ts";
-import { type SendFlags, sendPayloads } from "../contract/send.ts";
+import { type Quiet, type SendFlags, sendPayloads } from "../contract/send.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { approversIn, type Opened, withOperator } from "./change/open-operator.ts";
 
@@ -33,10 +34,15 @@ export type PublishersFlags = RoleFlags & { readonly everybody: boolean };
 /** Names of clients and admins. */
 type Holders = readonly string[] | "everybody";
 /** A command with the signatures of the admins whose keys are here, and the names of those who have yet to sign. */
-type Prepared = { readonly name: string; readonly proposal: Proposal; readonly missing: readonly string[] };
+type Prepared = {
+  readonly name: string;
+  readonly proposal: Proposal;
+  readonly missing: readonly string[];
+  readonly isReadOnly: boolean;
+};
 
 /** A policy to set, and the name of its file. */
-type Grant = { readonly who: Data; readonly policy: Data; readonly name: string };
+export type Grant = { readonly who: Data; readonly policy: Data; readonly name: string };
 
 /** How many entries may pass while admins sign: this many at least, and at random up to twice as many, so that no two files are equal. */
 const validEntries = 100_000_000;
@@ -55,63 +61,6 @@ export async function demoOn(this: Context, flags: RoleFlags, ...names: readonly
   await grantRole(this, flags, "demo", names.length === 0 ? "everybody" : names);
 }
 
-/** Covers all former keys: a thief of the last one could also sign for those that it had replaced. */
-export async function keysReclaim(this: Context, flags: RoleFlags, name: string): Promise<void> {
-  await setPolicies(this, flags, ({ clients, admins, retired }) => {
-    const member = [...clients, ...admins].find((one) => one.name === name);
-    if (member === undefined) return { ok: false, reason: `no client or admin is called "${name}"` };
-    const role = clients.includes(member) ? "client" : "admin";
-    const former = retired.filter((one) => one.role === role && one.id === member.id);
-    if (former.length === 0)
-      return {
-        ok: false,
-        reason: `${name} has no former key. First: ${commandLine("keys", "rotate", name, "--stolen")}`,
-      };
-    const policy = principalOf(member);
-    return { ok: true, value: former.map((key, i) => ({ who: principalOf(key), policy, name: `reclaim-${i + 1}` })) };
-  });
-  await reportWhatStays(this, flags, name);
-}
-
-/** Ends the policies that a member's former keys may have set for themselves and for their roles. The member may have been removed. */
-export async function keysRevoke(this: Context, flags: RoleFlags, given: string): Promise<void> {
-  await setPolicies(this, flags, async (configuration, cluster) => {
-    const holder = findHolder(configuration, given);
-    if (!holder.ok) return holder;
-    const policies = await askPolicies(cluster, flags.timeout);
-    if (!policies.ok) return policies;
-    const open = openGrants(policies.value, holder.value).filter((one) => mayRevoke(configuration, holder.value, one));
-    if (open.length === 0) this.process.stderr.write("no policy of its retired keys is left for the admins to end\n");
-    const { present } = holder.value;
-    const grants = open.map(({ who }, i): Grant => {
-      const ofKey: Data = present === undefined ? who : [principal.key, { bytes: present }];
-      const policy: Data = who[0] === principal.key ? ofKey : [principal.atLeast, 1, { items: [] }];
-      return { who, policy, name: `revoke-${i + 1}` };
-    });
-    return { ok: true, value: grants };
-  });
-  await reportWhatStays(this, flags, given);
-}
-
-/** Also while the commands wait for further signatures, since nobody would list the policies afterwards. */
-async function reportWhatStays(context: Context, flags: RoleFlags, given: string): Promise<void> {
-  if (context.process.exitCode && context.process.exitCode !== exitCodes.pending) return;
-  const reported = await withOperator(context, flags, async (cluster) => {
-    const { configuration } = cluster.survey.inForce;
-    const holder = findHolder(configuration, given);
-    await reportOpenGrants(context, cluster, configuration, holder.ok ? [holder.value] : [], flags.timeout);
-  });
-  if (!reported.ok)
-    context.process.stderr.write(`warning: the policies that still hold are not known: ${reported.reason}\n`);
-  context.process.stderr.write(
-    `A thief may also have upgraded modules, or given away keys that it signed for: review the log with ${commandLine("entries")}\n`,
-  );
-}
-
-function principalOf({ publicKey }: Pick<Member, "publicKey">): Data {
-  return [principal.key, { bytes: textOfBytes(sha256(publicKey)) }];
-}
-
 async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, holders: Holders): Promise<void> {
   await setPolicies(context, flags, (configuration) => {
     const who = clusterRole(sha256, role);
@@ -122,7 +71,7 @@ async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, 
 
 export async function setPolicies(
   context: Context,
-  flags: RoleFlags,
+  flags: RoleFlags & Quiet,
   grantsOf: (
     configuration: Configuration,
     cluster: Opened,
@@ -143,21 +92,24 @@ export async function setPolicies(
 
 async function sendOrWrite(
   context: Context,
-  flags: RoleFlags,
-  { proposal, missing }: Prepared,
+  flags: RoleFlags & Quiet,
+  { proposal, missing, isReadOnly }: Prepared,
   file: string,
 ): Promise<void> {
   const command = signedCommandOf(proposal);
-  if (command !== undefined && readIdentity(flags, context.process.env).ok)
+  if (command !== undefined && !isReadOnly && readIdentity(flags, context.process.env).ok)
     return sendPayloads(context, flags, [encodeContractCommand(command)]);
   if (existsSync(file))
     return fail(context, exitCodes.usage, `${file} exists already: remove it, or name another one with --file`);
   const written = writeProposal(file, proposal, "wx");
   if (!written.ok) return fail(context, exitCodes.usage, written.reason);
+  const obstacle = isReadOnly
+    ? `but the cluster is read-only. Next, right after ${commandLine("readonly", "off")},`
+    : "and no client is here to send it. Next,";
   const next =
     command === undefined
       ? `needs the signature of ${listOf(missing)}. Next, for each: ${commandLine("contract", "sign", file, "--key", "KEY.pem")}`
-      : `is signed, and no client is here to send it. Next, as any client: ${commandLine("contract", "submit", file)}`;
+      : `is signed, ${obstacle} as any client: ${commandLine("contract", "submit", file)}`;
   fail(context, exitCodes.pending, `${file} ${next}`);
 }
 
@@ -178,14 +130,17 @@ function prepare(opened: Opened, flags: RoleFlags, { who, policy, name }: Grant)
   const message = messageOf(opened.folders.clusterId, proposal);
   for (const { key } of here) proposal = withSignature(proposal, key.publicKey, signWith(key, message));
   const missing = signers.value.filter((_, i) => proposal.signatures[i] === undefined).map(({ name }) => name);
-  return { ok: true, value: { name, proposal, missing } };
+  return { ok: true, value: { name, proposal, missing, isReadOnly: configuration.readOnly !== "" } };
 }
 
-function anyOf({ clients, admins }: Configuration, names: readonly string[]): Checked<Data> {
-  const members = membersNamed([...clients, ...admins], names);
-  if (!members.ok) return members;
-  const items = members.value.map(principalOf);
-  return { ok: true, value: [principal.atLeast, 1, { items }] };
+function anyOf(configuration: Configuration, names: readonly string[]): Checked<Data> {
+  const keys = new Set<string>();
+  for (const name of names) {
+    const named = keysWritten(namedMembersOf(configuration), name);
+    if (!named.ok) return named;
+    for (const key of named.value) keys.add(key);
+  }
+  return { ok: true, value: [principal.atLeast, 1, { items: [...keys].map(principalOfText) }] };
 }
 
 /** As many approvers as must sign, the preferred ones first. */

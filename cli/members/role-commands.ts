@@ -68,17 +68,17 @@ export const demoRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context
 });
 
 export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
-  loader: async () => (await import("./cluster-roles.ts")).keysReclaim,
+  loader: async () => (await import("./reclaim.ts")).keysReclaim,
   parameters: { flags, aliases, positional: oneArgument("The client or admin", "name") },
   docs: {
     brief: "Let a member's current key sign for its former keys in contracts",
-    customUsage: [{ input: "client0", brief: "after keys rotate client0 --stolen" }],
+    customUsage: [{ input: "client0", brief: "if keys rotate client0 --stolen could not do it" }],
     fullDescription,
   },
 });
 
 export const revokeCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
-  loader: async () => (await import("./cluster-roles.ts")).keysRevoke,
+  loader: async () => (await import("./reclaim.ts")).keysRevoke,
   parameters: { flags, aliases, positional: oneArgument("The client or admin, or a key of a removed one", "name|key") },
   docs: {
     brief: "End the policies and roles that a member's former keys have granted",

@@ -16,11 +16,13 @@ import type { Put, Role } from "../../wire/change.ts";
 import { lastingNamesRules } from "../../wire/change-members.ts";
 import { type Checked, type Configuration, sameBytes } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
+import { holderOf } from "../contract/open-grants.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { readCard, signCard, writeCard } from "./change/card.ts";
 import { approversIn, type FoundKey, keysIn, type Opened } from "./change/open-operator.ts";
 import { type ChangeFlags, runChange } from "./change/run-change.ts";
 import { membersOf, stepsToRotate } from "./change/steps.ts";
+import { checkReclaimed } from "./reclaim.ts";
 
 export type RotateFlags = ChangeFlags & { readonly stolen: boolean };
 
@@ -48,9 +50,11 @@ async function rotateHere(
     : generateKeyFile(file, found.name, old.value.passphraseCommand);
   if (!fresh.ok) return fail(context, exitCodes.failed, fresh.reason);
   let card: Put | undefined;
+  let wasInForce = false;
   const next = await runChange(context, flags, (opened) => {
     const made = rotation(opened, found, fresh.value, flags.stolen ? undefined : old.value);
     if (!made.ok) return made;
+    wasInForce = made.value === undefined;
     if (made.value === undefined) return { ok: true, value: [] };
     const { configuration } = opened.survey.inForce;
     const reason = whyNameWouldMove(folders, configuration, made.value);
@@ -69,7 +73,9 @@ async function rotateHere(
   adoptNextKey(found.key);
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
-  if (flags.stolen && found.role !== "node") sayReclaim(context, folders, found.name);
+  const ownsRows = found.role !== "node" && folders.genesis.application === undefined;
+  if (flags.stolen && wasInForce && ownsRows)
+    await checkReclaimed(context, flags, holderOf(next.configuration, found.role, found.id));
   if (found.role === "node")
     context.process.stderr.write(`If ${found.name} is running, it restarts with the new key automatically\n`);
   return undefined;
@@ -109,9 +115,7 @@ async function rotateByCard(context: Context, flags: RotateFlags, folders: Membe
     return steps.ok ? steps : { ok: false, reason: `${file}: ${steps.reason}` };
   });
   if (next === undefined || put?.member === undefined) return;
-  const { role, member, consent } = put;
-  context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now replaces key.pem\n`);
-  if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, folders, member.name);
+  context.process.stderr.write(`On the machine of ${put.member.name}, its key.next.pem now replaces key.pem\n`);
 }
 
 /** A stolen key can be replaced under any rules, since its member's name has to move. */
@@ -120,11 +124,6 @@ function whyNameWouldMove({ genesis }: MemberFolders, { rules }: Configuration, 
   if (!ownsRows || put.consent.length === 0 || rules >= lastingNamesRules) return undefined;
   const next = commandLine("rules", String(lastingNamesRules));
   return `under rules ${rules}, @${put.member?.name} would stand for other accounts after a rotation. First: ${next}`;
-}
-
-function sayReclaim({ process: { stderr } }: Context, { genesis }: MemberFolders, name: string): void {
-  if (genesis.application !== undefined) return;
-  stderr.write(`To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", name)}\n`);
 }
 
 function whyUnknown(folders: MemberFolders, name: string, flags: RotateFlags): string {

@@ -93,12 +93,14 @@ function listed({ id, name, publicKey }: Member): ListedMember {
 }
 
 function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): ListedOrigin {
-  const keys = retired.map(({ role, id, publicKey, lastIndex, isPrincipal }) => ({
+  const keys = retired.map(({ role, id, publicKey, lastIndex, isPrincipal, name, isReclaimed }) => ({
     role,
     id,
     publicKey: toHex(publicKey),
     lastIndex,
     ...(isPrincipal && { isPrincipal }),
+    ...(name !== undefined && { name }),
+    ...(isReclaimed && { isReclaimed }),
   }));
   return { cluster: toHex(cluster), index, hash: toHex(hash), root: toHex(root), rules, retired: keys };
 }
@@ -148,7 +150,12 @@ const retiredFields = {
   publicKey: digest,
   lastIndex: { ...positive, schema: { type: "integer", minimum: 0 } },
 } as const;
-const isPrincipal = { schema: { type: "boolean" }, expects: "true" } as const;
+const mark: Field = { schema: { enum: [true] }, expects: "true" };
+const optionalRetiredFields = {
+  isPrincipal: mark,
+  name: { schema: { type: "string" }, expects: "a text" },
+  isReclaimed: mark,
+} as const;
 const memberFields = { id, name, publicKey: digest };
 
 function flawOfFile(file: unknown): string | undefined {
@@ -175,8 +182,8 @@ function flawOfListedOrigin(origin: unknown): string | undefined {
   const flaw = flawOfFields("origin", originFields, origin);
   if (flaw !== undefined || !isTable(origin) || !Array.isArray(origin.retired)) return flaw;
   for (const [i, key] of origin.retired.entries()) {
-    const fields = isTable(key) && key.isPrincipal === true ? { ...retiredFields, isPrincipal } : retiredFields;
-    const inKey = flawOfFields(`origin.retired[${i}]`, fields, key);
+    const given = Object.entries(optionalRetiredFields).filter(([field]) => isTable(key) && Object.hasOwn(key, field));
+    const inKey = flawOfFields(`origin.retired[${i}]`, { ...retiredFields, ...Object.fromEntries(given) }, key);
     if (inKey !== undefined) return inKey;
   }
   return undefined;

@@ -87,7 +87,10 @@ export function openApi(token: string | undefined, showsLag: () => boolean): Api
     },
     commands,
     // Every view needs the names, also before the page knows of a lag.
-    members: async () => (await plain.json<{ members: Member[] }>("/v1/members?stale=1")).members,
+    members: async () => {
+      const { members, removed } = await plain.json<{ members: Member[]; removed: Member[] }>("/v1/members?stale=1");
+      return [...members, ...removed];
+    },
     changes: () => changesOf(gateway),
     page: (table, options) => pageOf(gateway, table, options),
     entriesFrom: (from, ...rest) =>

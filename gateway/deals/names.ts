@@ -64,7 +64,7 @@ function membersFirst(members: readonly NamedMember[], cards: readonly Party[]):
 /** For deals stored by version 0.4: a card's name is its party, and the newest card of each party counts. */
 function cardsFirst(members: readonly NamedMember[], cards: readonly Party[]): readonly NamedMember[] {
   const names = new Map(cards.toReversed().map(({ principal, name }) => [principal, name]));
-  const parties = [...names].map(([principal, name]) => ({ role: "client", name, principal, former: [] }));
+  const parties = [...names].map(([principal, name]) => ({ role: "party", name, principal, former: [] }));
   // A partner chooses its own name. If another client has that name, both stay, and the name is refused as ambiguous.
   const isReplaced = ({ role, name, principal, former }: NamedMember): boolean =>
     parties.some(

@@ -1,6 +1,7 @@
 /** The members in force, with the principals that they are in contracts. */
 import { z } from "zod";
-import { memberRoles, namedMembersOf } from "../../sdk/named-members.ts";
+import { isRemoved } from "../../hopper/json/member-names.ts";
+import { memberRoles, namedMembersOf, removedRoles } from "../../sdk/named-members.ts";
 import { json, type Route, route } from "../http/route.ts";
 import { staleParameter } from "../http/schemas.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -15,6 +16,10 @@ const memberSchema = z.object({
   publicKeys: z.array(z.string()).describe("Those of `former` and `key`, in hex. They are not principals."),
 });
 
+const removedSchema = memberSchema
+  .extend({ role: z.enum(removedRoles) })
+  .describe("A removed client or admin. Its name is refused, and its keys sign nothing.");
+
 export function memberRoutes({ newest }: Pick<Replica, "newest">): readonly Route[] {
   return [
     route({
@@ -27,12 +32,14 @@ export function memberRoutes({ newest }: Pick<Replica, "newest">): readonly Rout
       answers: {
         200: {
           about: "Those of the change at `index`.",
-          schema: z.object({ index: z.int(), members: z.array(memberSchema) }),
+          schema: z.object({ index: z.int(), members: z.array(memberSchema), removed: z.array(removedSchema) }),
         },
       },
       handle: async () => {
         const { configuration } = newest();
-        return json({ index: configuration.index, members: namedMembersOf(configuration) });
+        const listed = namedMembersOf(configuration);
+        const members = listed.filter((member) => !isRemoved(member));
+        return json({ index: configuration.index, members, removed: listed.filter(isRemoved) });
       },
     }),
   ];

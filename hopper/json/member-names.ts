@@ -6,12 +6,13 @@
  *     nameOfPrincipal(members, "key:4173…");               // { name: "north-gateway" }
  *
  * The clients `north-client` and `north-gateway`, which `juno found` makes, form the organisation `north`. Either signs for it.
+ * A name never passes to another member: once its bearer is removed, it is refused with the principal that it had.
  */
 import type { Encoded } from "./encode-json.ts";
 import { type JsonValue, memberOf } from "./interface.ts";
 import { principalNotation } from "./readable.ts";
 
-/** As `/v1/members` lists it. Keys are written `key:HASH`. */
+/** As `/v1/members` lists it, under `members` or `removed`. Keys are written `key:HASH`. */
 export type NamedMember = {
   readonly role: string;
   readonly name: string;
@@ -30,18 +31,42 @@ export type Naming = { readonly name: string; readonly other?: "former key" | "p
 const listedMax = 20;
 const partOfOrganisation = /^(.+)-(?:client|gateway)$/;
 
-/** Both clients of an organisation; none if there is no such organisation. A client or an admin keeps its own name. */
-function clientsOf(members: readonly NamedMember[], organisation: string): readonly NamedMember[] {
-  if (members.some(({ role, name }) => name === organisation && (role === "client" || role === "admin"))) return [];
-  const both = [`${organisation}-client`, `${organisation}-gateway`];
-  const clients = members.filter(({ role, name }) => role === "client" && both.includes(name));
-  return clients.length === 2 ? clients : [];
+/** One member, or the two clients of an organisation. */
+type Bearer = readonly NamedMember[];
+
+export function isRemoved({ role }: NamedMember): boolean {
+  return role.startsWith("removed ");
+}
+
+function isNode({ role }: NamedMember): boolean {
+  return role === "validator" || role === "standby";
+}
+
+/**
+ * All who have or had this name. Nodes are not among them: a founder's node is called like its organisation, and a recovery gives the
+ * names of nodes to new ones.
+ */
+function bearersOf(members: readonly NamedMember[], name: string): readonly Bearer[] {
+  const named = members.filter((member) => member.name === name && !isNode(member));
+  const alone = named.map((member) => [member]);
+  // A deal has fixed what the names of its parties mean.
+  if (named.some(({ role }) => role === "party")) return alone;
+  const clientsCalled = (part: string): readonly NamedMember[] =>
+    members.filter((member) => member.role.endsWith("client") && member.name === `${name}-${part}`);
+  const gateways = clientsCalled("gateway");
+  return [...alone, ...clientsCalled("client").flatMap((client) => gateways.map((gateway) => [client, gateway]))];
+}
+
+/** The members for which a name stands. It has a meaning only while its first bearer is whole, and nobody else has had it. */
+function membersCalled(members: readonly NamedMember[], name: string): Bearer | undefined {
+  const [bearer, ...others] = bearersOf(members, name);
+  return others.length > 0 || bearer?.some(isRemoved) ? undefined : bearer;
 }
 
 /** The name of the organisation for which this member signs. */
 export function organisationOf(members: readonly NamedMember[], member: string): string | undefined {
   const organisation = partOfOrganisation.exec(member)?.[1];
-  return organisation !== undefined && clientsOf(members, organisation).length > 0 ? organisation : undefined;
+  return organisation !== undefined && membersCalled(members, organisation)?.length === 2 ? organisation : undefined;
 }
 
 /** The principal for which any one of these keys signs. It does not depend on their order. */
@@ -50,17 +75,74 @@ export function anyOf(keys: readonly string[]): JsonValue {
   return distinct.length === 1 ? distinct.join() : { $: "atLeast", 0: "1", 1: distinct };
 }
 
-/** The keys that stand for a member or an organisation. An organisation takes the name of its validator. */
+/** The keys that stand for a client, an admin or an organisation. Every `@name` gets its meaning here. */
 export function keysNamed(members: readonly NamedMember[], name: string): Encoded<readonly string[]> {
-  const clients = clientsOf(members, name);
-  const found = clients.length > 0 ? clients : members.filter((one) => one.name === name);
-  if (clients.length > 0 || found.length === 1) return { ok: true, value: found.map((one) => one.principal) };
+  const bearer = membersCalled(members, name);
+  if (bearer === undefined) return { ok: false, reason: whyNoMeaning(members, name) };
+  return { ok: true, value: bearer.map(({ principal }) => principal) };
+}
+
+/** For an argument of a verb: a name with or without `@`, `key:HASH` or `key("HASH")`. */
+export function keysWritten(members: readonly NamedMember[], written: string): Encoded<readonly string[]> {
+  const [, plain, quoted] = /^key(?::([\da-f]{64})|\("([\da-f]{64})"\))$/.exec(written) ?? [];
+  const hash = plain ?? quoted;
+  return hash === undefined ? keysNamed(members, written.replace(/^@/, "")) : { ok: true, value: [`key:${hash}`] };
+}
+
+function whyNoMeaning(members: readonly NamedMember[], name: string): string {
   const shown = JSON.stringify(name.slice(0, 100));
-  if (found.length > 1) return { ok: false, reason: `several members are called ${shown}; give the key` };
-  if (members.length === 0) return { ok: false, reason: `the members are not known here; give the key of ${shown}` };
-  const listed = members.slice(0, listedMax).map((one) => one.name);
-  const more = members.length > listedMax ? ", …" : "";
-  return { ok: false, reason: `${shown} is not a member; the members are ${listed.join(", ")}${more}` };
+  const [first, ...others] = bearersOf(members, name);
+  if (first !== undefined && others.length > 0) {
+    const meanings = [first, ...others].slice(0, listedMax).map((one) => `${notationOf(one)} for ${describe(one)}`);
+    return `the name ${shown} has had several meanings; write ${meanings.join(", or ")}`;
+  }
+  if (first !== undefined) {
+    const gone = first.filter(isRemoved).map((member) => member.name);
+    const since = `${gone.join(" and ")} ${gone.length > 1 ? "were" : "was"} removed`;
+    return `the name ${shown} has no meaning since ${since}; it stood for ${notationOf(first)}`;
+  }
+  if (members.length === 0) return `the members are not known here; give the key of ${shown}`;
+  const owners = members.filter((member) => !isNode(member) && !isRemoved(member)).map((member) => member.name);
+  const known = `${owners.slice(0, listedMax).join(", ")}${owners.length > listedMax ? ", …" : ""}`;
+  const node = members.find((member) => member.name === name);
+  if (node === undefined) return `${shown} is not a member; the clients and admins are ${known}`;
+  return `${shown} is a node, and only clients and admins have names in contracts: ${known}. The node's key is ${notationOf([node])}`;
+}
+
+function notationOf(bearer: Bearer): string {
+  return principalNotation(anyOf(bearer.map(({ principal }) => principal)));
+}
+
+function describe(bearer: Bearer): string {
+  return bearer.map(({ role, name }) => `the ${role} ${name}`).join(" with ");
+}
+
+/** The names that these members have or had, with those of their organisations. */
+function namesOf(members: readonly NamedMember[]): readonly string[] {
+  return [...new Set(members.flatMap(({ name }) => [name, partOfOrganisation.exec(name)?.[1] ?? name]))];
+}
+
+/** Why a change of the members would take the meaning from a name by giving it a further bearer; undefined if it would not. */
+export function whyNameIsTaken(before: readonly NamedMember[], after: readonly NamedMember[]): string | undefined {
+  const known = new Set(before.flatMap(({ key, former }) => [key, ...former]));
+  const added = after.filter(({ key, former }) => !known.has(former[0] ?? key));
+  for (const name of namesOf(added)) {
+    const [first] = bearersOf(before, name);
+    const count = bearersOf(after, name).length;
+    if (count <= Math.max(1, bearersOf(before, name).length)) continue;
+    const whose = first === undefined ? "would belong to several members" : `belongs to ${describe(first)}`;
+    return `the name @${name} ${whose}, and a name never passes to another member: choose another one`;
+  }
+  return undefined;
+}
+
+/** A line for each organisation that loses its name by a change of the members. */
+export function namesEnded(before: readonly NamedMember[], after: readonly NamedMember[]): readonly string[] {
+  const gone = new Set(before.filter(isRemoved).map(({ key }) => key));
+  return namesOf(after.filter((member) => isRemoved(member) && !gone.has(member.key))).flatMap((name) => {
+    const bearer = membersCalled(before, name);
+    return bearer?.length === 2 ? `@${name} has no meaning after this change; it stands for ${notationOf(bearer)}` : [];
+  });
 }
 
 export function principalNamed(members: readonly NamedMember[], name: string): Encoded<JsonValue> {
@@ -68,11 +150,11 @@ export function principalNamed(members: readonly NamedMember[], name: string): E
   return keys.ok ? { ok: true, value: anyOf(keys.value) } : keys;
 }
 
-/** Undefined unless it is a member's key, or an organisation's principal. */
+/** Undefined unless it is a key of a client or admin, or an organisation's principal, whose name has a meaning. */
 export function nameOfPrincipal(members: readonly NamedMember[], principal: JsonValue): Naming | undefined {
   if (typeof principal === "string") {
     const member = members.find((one) => [one.principal, one.key, ...one.former].includes(principal));
-    if (member === undefined || clientsOf(members, member.name).length > 0) return undefined;
+    if (member === undefined || membersCalled(members, member.name)?.[0] !== member) return undefined;
     const { name } = member;
     if (member.principal === principal) return { name };
     return { name, other: member.key === principal ? "present key" : "former key" };
@@ -145,8 +227,7 @@ export function hasName(members: readonly NamedMember[], principal: JsonValue, n
 /** A read by name misses the rows under an earlier principal: that of a stolen key, or of a rotation before rules 7. */
 export function warningsOfReplacedKeys(members: readonly NamedMember[], names: readonly string[]): readonly string[] {
   return [...new Set(names)].flatMap((name) => {
-    const present = keysNamed(members, name);
-    const holders = present.ok ? members.filter((one) => present.value.includes(one.principal)) : [];
+    const holders = membersCalled(members, name) ?? [];
     if (holders.every((one) => (one.former[0] ?? one.principal) === one.principal)) return [];
     const first = principalNotation(anyOf(holders.map((one) => one.former[0] ?? one.principal)));
     return `@${name} has replaced a key, and the name does not find rows under former keys; its first principal was ${first}`;
@@ -167,6 +248,11 @@ export function mayHaveNames(values: object): boolean {
 /** Each text in a JSON value that has the form of a name. */
 export function namesInJson(json: unknown): readonly string[] {
   return [...JSON.stringify(json).matchAll(/"@([A-Za-z\d][\w.-]*)"/g)].flatMap(([, name]) => name ?? []);
+}
+
+/** Who signs for a key whose policy is removed: the key itself, or its member's present key if that has replaced it. */
+export function ownSignerOf(members: readonly NamedMember[], key: string): string {
+  return members.find((member) => !isRemoved(member) && member.former.includes(key))?.key ?? key;
 }
 
 /** For a query, which may look for rows under any key. */

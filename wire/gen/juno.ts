@@ -427,7 +427,15 @@ export interface Retired {
   /** the last log entry for which it was valid */
   readonly lastIndex: number;
   /** true or absent: its member's name still stands for it in contracts */
-  readonly isPrincipal?: boolean | undefined;
+  readonly isPrincipal?:
+    | boolean
+    | undefined;
+  /** only on the last key of a removed client or admin: the name that it had */
+  readonly name?:
+    | string
+    | undefined;
+  /** true or absent: the recovery that made this genesis has reset its policy */
+  readonly isReclaimed?: boolean | undefined;
 }
 
 /** The payload of a command that changes the configuration. Its signer approves it. */
@@ -3784,7 +3792,15 @@ export const Joining: MessageFns<Joining> = {
 };
 
 function createBaseRetired(): Retired {
-  return { role: "", id: 0, publicKey: new Uint8Array(0), lastIndex: 0, isPrincipal: undefined };
+  return {
+    role: "",
+    id: 0,
+    publicKey: new Uint8Array(0),
+    lastIndex: 0,
+    isPrincipal: undefined,
+    name: undefined,
+    isReclaimed: undefined,
+  };
 }
 
 export const Retired: MessageFns<Retired> = {
@@ -3803,6 +3819,12 @@ export const Retired: MessageFns<Retired> = {
     }
     if (message.isPrincipal !== undefined) {
       writer.uint32(40).bool(message.isPrincipal);
+    }
+    if (message.name !== undefined) {
+      writer.uint32(50).string(message.name);
+    }
+    if (message.isReclaimed !== undefined) {
+      writer.uint32(56).bool(message.isReclaimed);
     }
     return writer;
   },
@@ -3858,6 +3880,22 @@ export const Retired: MessageFns<Retired> = {
             }
 
             message.isPrincipal = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.isReclaimed = reader.bool();
             continue;
           }
         }

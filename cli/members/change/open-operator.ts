@@ -2,7 +2,13 @@
 
 import { existsSync } from "node:fs";
 import { connectWith, type JunoClient, scaledLimits } from "../../../client/client.ts";
-import { connectOperator, type Operator, type Signer, type Survey } from "../../../client/operator.ts";
+import {
+  connectOperator,
+  type Operator,
+  type OperatorOptions,
+  type Signer,
+  type Survey,
+} from "../../../client/operator.ts";
 import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
 import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
 import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
@@ -28,6 +34,7 @@ import { type Checked, type ClientId, type Configuration, type NodeId, sameBytes
 import type { Context } from "../../context.ts";
 import { openSigner } from "../../open-key.ts";
 import type { Approver } from "./change-file.ts";
+import { withRemovedNames } from "./removed-names.ts";
 import { type Kind, membersOf } from "./steps.ts";
 
 export type OperatorFlags = { readonly dir: string; readonly signer?: string };
@@ -69,7 +76,7 @@ export async function withOperator<T>(
   const folders = openKeyring(context, flags);
   if (!folders.ok) return folders;
   const { genesis, clusterId } = folders.value;
-  const known =
+  let known =
     readKnownConfiguration(configurationIn(folders.value.dir), clusterId) ?? inForceAtFirst(genesis, clusterId);
   const signers = signersFor(known, folders.value);
   if (!signers.ok) return signers;
@@ -85,7 +92,11 @@ export async function withOperator<T>(
     for (const signer of signers.value) {
       // A program that cannot sign is reported here, and not inside of a connection.
       signWith(signer.key, Buffer.from("juno/signer-check"));
-      const operator = connectAs(folders.value, known, signer, addresses, tls.value);
+      const options = operatorOptions(folders.value, signer, addresses, tls.value);
+      known = await withRemovedNames(folders.value, known, options, timeoutScale * surveyMs);
+      const onChange = (newest: InForce): void =>
+        writeKnownConfiguration(configurationIn(folders.value.dir), clusterId, newest);
+      const operator = connectOperator({ ...options, inForce: known, onChange });
       try {
         const survey = await operator.survey(timeoutScale * (flags.needsAllNodes ? allNodesMs : surveyMs));
         const connectReader = (trust?: number): Promise<JunoClient> =>
@@ -146,24 +157,20 @@ export function timeoutScaleOf({ nodes, clients }: MemberFolders): number {
   return nodes[0]?.consensus.timeoutScale ?? clients[0]?.client.timeoutScale ?? 1;
 }
 
-function connectAs(
+function operatorOptions(
   folders: MemberFolders,
-  inForce: InForce,
   signer: Signer,
   addresses: Opened["addresses"],
   tls: TlsOptions | undefined,
-): Operator {
-  const { clusterId, dir } = folders;
+): Omit<OperatorOptions, "inForce"> {
   const urls = [...addresses].map(([id, { clients }]) => [id as NodeId, clients] as const);
-  return connectOperator({
-    cluster: clusterId,
-    inForce,
+  return {
+    cluster: folders.clusterId,
     signer,
     timeoutScale: timeoutScaleOf(folders),
     urls: new Map(urls.filter(([, url]) => url !== "")),
     ...(tls === undefined ? {} : { tls }),
-    onChange: (newest) => writeKnownConfiguration(configurationIn(dir), clusterId, newest),
-  });
+  };
 }
 
 function whyNoAnswer({ nodes }: Survey, dir: string, tls: TlsOptions | undefined): string {

@@ -4,17 +4,20 @@ import { KeyRefused, Overtaken } from "../../../client/operator.ts";
 import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
 import { because } from "../../../config/files/because.ts";
 import { commandLine } from "../../../config/juno-command.ts";
+import { namesEnded } from "../../../hopper/json/member-names.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
 import { listOf } from "../../../sdk/list-of.ts";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { versionOf } from "../../../wire/application-version.ts";
 import { type Change, encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, type InForce } from "../../../wire/configuration.ts";
 import { approvalsNeeded } from "../../../wire/next-configuration.ts";
 import type { Checked, Configuration } from "../../../wire/types.ts";
 import { type Context, fail } from "../../context.ts";
-import { holderOf, reportOpenGrants } from "../../contract/open-grants.ts";
+import { holderOf, type KeyHolder, reportOpenGrants } from "../../contract/open-grants.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import { type OutputForm, renderItems } from "../../print-data.ts";
+import { type OutputForm, renderItems, visible } from "../../print-data.ts";
+import { reclaimStolen } from "../reclaim.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
 import { confirmChange } from "./confirm-change.ts";
 import { describeChange, showIndex } from "./describe.ts";
@@ -75,6 +78,8 @@ export function isSafe(
     ...unusableAddresses(configuration, next, tlsPathsIn(folders).length > 0),
     ...risksOf(configuration, next, answering),
   ];
+  for (const line of namesEnded(namedMembersOf(configuration), namedMembersOf(next)))
+    context.process.stderr.write(`warning: ${visible(line)}\n`);
   for (const risk of risks) context.process.stderr.write(`${risk}\n`);
   if (risks.length > 0 && !force) fail(context, exitCodes.usage, "To make this change anyway, add --force");
   return risks.length === 0 || force;
@@ -138,13 +143,25 @@ async function reportRemoved(
     );
 }
 
+/** The clients and admins whose keys this change has replaced without their consent. */
+function stolenIn(next: Configuration, { steps }: Change): readonly KeyHolder[] {
+  const puts = steps.flatMap(({ step }) =>
+    step?.$case === "put" && step.value.consent.length === 0 ? step.value : [],
+  );
+  return next.retired
+    .filter(({ lastIndex }) => lastIndex === next.index)
+    .filter(({ role, id }) => puts.some((put) => put.role === role && put.member?.id === id))
+    .map(({ role, id }) => holderOf(next, role, id));
+}
+
 async function send(
   context: Context,
-  { timeout, output }: ChangeFlags,
+  flags: ChangeFlags,
   opened: Opened,
   change: Change,
   signer: Approver,
 ): Promise<InForce | undefined> {
+  const { timeout, output } = flags;
   const { operator, survey } = opened;
   const approvals = change.approvals.filter(({ node }) => node !== signer.id);
   const signal = timeout > 0 ? AbortSignal.timeout(Math.ceil(timeout * 1000)) : new AbortController().signal;
@@ -168,6 +185,10 @@ async function send(
       return undefined;
     context.process.stdout.write(renderItems(output, [item], () => `in force from ${showIndex(item.index)} on`));
     await reportRemoved(context, opened, next.configuration, change, timeout);
+    const stolen = opened.folders.genesis.application === undefined ? stolenIn(next.configuration, change) : [];
+    // `--file` names the file of the change.
+    const { file: _, ...forPolicies } = flags;
+    for (const holder of stolen) await reclaimStolen(context, forPolicies, holder);
     return next;
   } catch (error) {
     if (error instanceof Overtaken) fail(context, exitCodes.failed, `${error.message}: run the command again`);

@@ -7,6 +7,8 @@
  */
 import { flawOfName } from "../../../config/files/member-name.ts";
 import { commandLine } from "../../../config/juno-command.ts";
+import { whyNameIsTaken } from "../../../hopper/json/member-names.ts";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { approvalInput, type Change, encodeChange, type Put, type Role, type Step } from "../../../wire/change.ts";
 import type { ChangeChecks } from "../../../wire/change-members.ts";
 import { approversOf, changerIdOf, thresholdOf } from "../../../wire/configuration.ts";
@@ -192,7 +194,7 @@ function putStep(role: string, member: Node): Step {
   return { $case: "put", value: { role, member, possession: noBytes, consent: noBytes } };
 }
 
-/** What the steps lead to once enough members have approved them, or why the cluster would refuse them. */
+/** What the steps lead to once enough members have approved them, or why the cluster or its tools would refuse them. */
 export function checkSteps(
   checks: ChangeChecks,
   current: Configuration,
@@ -208,7 +210,9 @@ export function checkSteps(
   };
   const payload = encodeChange({ ...change, approvals });
   const command = { client: changerIdOf(signer?.id ?? 0), payload };
-  return nextConfiguration(approved, current, command, (current.index + 1) as LogIndex);
+  const next = nextConfiguration(approved, current, command, (current.index + 1) as LogIndex);
+  const taken = next.ok ? whyNameIsTaken(namedMembersOf(current), namedMembersOf(next.value)) : undefined;
+  return taken === undefined ? next : refuse(taken);
 }
 
 /** The change with these steps, without approvals. */

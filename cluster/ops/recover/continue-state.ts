@@ -7,9 +7,12 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { freezeSnapshot, placeOf, snapshotFormat } from "../../../actors/applier/snapshot.ts";
 import type { State } from "../../../actors/applier.ts";
+import { policyOf } from "../../../hopper/run/policies.ts";
+import type { Data } from "../../../hopper/run/value.ts";
 import { createScratchFile } from "../../../ledger/scratch-file.ts";
 import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { keyPrincipal } from "../../../state-machine/change-members.ts";
 import type { ChainPoint } from "../../../wire/durable.ts";
 import { encodeManifest, rootOf } from "../../../wire/snapshot.ts";
 import type { Configuration, Digest } from "../../../wire/types.ts";
@@ -18,6 +21,7 @@ import type { StateFolder } from "../../replica/known-log.ts";
 import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
 import { replayUpTo } from "../../replica/open-applier.ts";
 import type { SoundLog } from "../../replica/sound-logs.ts";
+import { reclaimedKeys } from "./reclaimed-keys.ts";
 
 export type ContinuedState = Disposable & {
   readonly end: ChainPoint;
@@ -26,6 +30,8 @@ export type ContinuedState = Disposable & {
   /** The ids of the clients that have sent commands. */
   readonly senders: ReadonlySet<number>;
   readonly snapshot: () => Uint8Array;
+  /** `key` is the hash of a public key. */
+  readonly policyOf: (key: string) => Data | undefined;
   /** Writes the state for members of a successor; resolves with the snapshot's root. */
   readonly write: (checkpointFile: string, successor: Configuration) => Promise<Digest>;
 };
@@ -59,6 +65,7 @@ export function continueState(options: Options): ContinuedState | undefined {
     configuration: machine.configuration(),
     senders: new Set(state.clients.keys()),
     snapshot: machine.snapshot,
+    policyOf: (key) => policyOf(machine.contracts.machine.own.policies, keyPrincipal(key)),
     write: (file, successor) => writeState(state, machine, { file, successor, logHash }),
     [Symbol.dispose]: spill.close,
   };
@@ -81,7 +88,7 @@ async function writeState(
   const members = membersOf(successor);
   // New validators may have the ids of old ones, whose reports must not count for them.
   machine.changeMembers({ ...members, validators: new Map(), faulty: 0 }, []);
-  machine.changeMembers(members, []);
+  machine.changeMembers(members, reclaimedKeys(successor));
   const snapshot = freezeSnapshot({ index, logHash, clients, results, machine: machine.freeze() });
   const writer = createCheckpointWriter(file, snapshotFormat, index);
   let piece = snapshot.pieces.next();

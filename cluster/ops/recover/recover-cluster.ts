@@ -37,6 +37,7 @@ import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carr
 import { type ContinuedState, continueState, noStateText } from "./continue-state.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { copiesOn, openOldSources } from "./old-sources.ts";
+import { markReclaimed } from "./reclaimed-keys.ts";
 import { type MemberChoices, successorMembers } from "./successor-members.ts";
 
 export type RecoverOptions = Omit<InitOptions, "clients" | "gateway" | "application"> &
@@ -126,8 +127,16 @@ async function found(
   const before = state.configuration;
   const { index, hash } = state.end;
   const newest = newestMembers(options, before);
-  const { members, retired, keys, warnings } = successorMembers(newest, index, options);
-  for (const warning of warnings) options.onWarning(warning);
+  const ids = new Set(before.validators.map(({ id }) => id));
+  const validators = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : []))).size;
+  const needed = ids.size - quorumOf(ids.size) + 1;
+  const { members, keys, ...chosen } = successorMembers(newest, index, options);
+  const mayLackCommands = validators < needed || facts.lost.length > 0 || newest !== before;
+  const { retired, warnings } =
+    options.genesis.application === undefined
+      ? markReclaimed({ ...members, ...chosen }, { inLog: before, policyOf: state.policyOf, mayLackCommands })
+      : { retired: chosen.retired, warnings: [] };
+  for (const warning of [...chosen.warnings, ...warnings]) options.onWarning(warning);
   const checkpoint = join(scratch, "checkpoint");
   const cluster = clusterIdOf(sha256, options.genesis);
   const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
@@ -157,18 +166,8 @@ async function found(
     withTls,
   });
   if (!layout.ok) return layout;
-  const ids = new Set(before.validators.map(({ id }) => id));
-  const shown = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : [])));
-  const value: Recovered = {
-    layout: layout.value,
-    configuration,
-    index,
-    ...facts,
-    validators: shown.size,
-    needed: ids.size - quorumOf(ids.size) + 1,
-    senders: state.senders,
-  };
-  return { ok: true, value };
+  const { senders } = state;
+  return { ok: true, value: { layout: layout.value, configuration, index, ...facts, validators, needed, senders } };
 }
 
 /** An old backup lists keys that have been revoked since. */

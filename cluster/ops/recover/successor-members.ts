@@ -50,23 +50,29 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
     );
   const staying = new Set([...clients, ...admins]);
   const retire = (role: string, group: readonly Member[]): Configuration["retired"] =>
-    group.filter((one) => !staying.has(one)).map(({ id, publicKey }) => ({ role, id, publicKey, lastIndex: index }));
+    group
+      .filter((one) => !staying.has(one))
+      .map(({ id, name, publicKey }) => ({ role, id, publicKey, lastIndex: index, ...(role !== "node" && { name }) }));
   const retired = [
     ...old.retired.map((one) => (one.lastIndex > index ? { ...one, lastIndex: index } : one)),
     ...retire("node", [...old.validators, ...old.standbys]),
     ...retire("client", old.clients),
     ...retire("admin", old.admins),
   ].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
-  const { warnings, ...named } = withFolderNames(validators, { clients, admins });
+  const { warnings, ...named } = withFolderNames(validators, { clients, admins }, retired);
   return { members: { validators, ...named, ...(threshold === 0 ? {} : { threshold }) }, retired, keys, warnings };
 }
 
 type Others = Pick<Genesis, "clients" | "admins">;
 
 /** A running cluster accepts any name, but in a successor each member needs a valid one, and a folder of its own. */
-function withFolderNames(validators: readonly Member[], others: Others): Others & { readonly warnings: string[] } {
+function withFolderNames(
+  validators: readonly Member[],
+  others: Others,
+  retired: Configuration["retired"],
+): Others & { readonly warnings: string[] } {
   const given = new Set(["gateway", "genesis.json", "configuration.json", ...validators.map(({ name }) => name)]);
-  const old = new Set([...others.admins, ...others.clients].map(({ name }) => name));
+  const old = new Set([...others.admins, ...others.clients, ...retired].map(({ name }) => name));
   const warnings: string[] = [];
   const rename = (role: string, member: Member): Member => {
     let { name } = member;
