@@ -137,7 +137,7 @@ export const rotateCommand: Command<Context> = buildCommand<RotateFlags, [string
       ...changeFlags,
       stolen: {
         kind: "boolean",
-        brief: "The old key is compromised: do not pass its rights in contracts to the new key",
+        brief: "The old key is compromised: move the name to the new key, and reclaim the old accounts",
         default: false,
       },
     },

@@ -2,11 +2,13 @@
 
 import { commandLine } from "../../config/juno-command.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
+import type { Change } from "../../wire/change.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import {
   askPolicies,
   findHolder,
+  holderOf,
   type KeyHolder,
   mayRevoke,
   openGrants,
@@ -44,6 +46,17 @@ export function grantsToReclaim({ index }: Configuration, holder: KeyHolder): Ch
     (bytes, i): Grant => ({ who: [principal.key, { bytes }], policy, name: `reclaim-${index}-${i + 1}` }),
   );
   return { ok: true, value: grants };
+}
+
+/** The clients and admins whose keys this change has replaced without their consent. */
+export function stolenIn(next: Configuration, { steps }: Change): readonly KeyHolder[] {
+  const puts = steps.flatMap(({ step }) =>
+    step?.$case === "put" && step.value.consent.length === 0 ? step.value : [],
+  );
+  return next.retired
+    .filter(({ lastIndex }) => lastIndex === next.index)
+    .filter(({ role, id }) => puts.some((put) => put.role === role && put.member?.id === id))
+    .map(({ role, id }) => holderOf(next, role, id));
 }
 
 /** Follows each change that has replaced a key without its consent. Until it succeeds, the exit code is `pending`. */

@@ -99,7 +99,9 @@ function whyNoMeaning(members: readonly NamedMember[], name: string): string {
   if (first !== undefined) {
     const gone = first.filter(isRemoved).map((member) => member.name);
     const since = `${gone.join(" and ")} ${gone.length > 1 ? "were" : "was"} removed`;
-    return `the name ${shown} has no meaning since ${since}; it stood for ${notationOf(first)}`;
+    const earliest = firstNotationOf(first);
+    const before = earliest === notationOf(first) ? "" : `, and at first for ${earliest}`;
+    return `the name ${shown} has no meaning since ${since}; it stood for ${notationOf(first)}${before}`;
   }
   if (members.length === 0) return `the members are not known here; give the key of ${shown}`;
   const owners = members.filter((member) => !isNode(member) && !isRemoved(member)).map((member) => member.name);
@@ -111,6 +113,11 @@ function whyNoMeaning(members: readonly NamedMember[], name: string): string {
 
 function notationOf(bearer: Bearer): string {
   return principalNotation(anyOf(bearer.map(({ principal }) => principal)));
+}
+
+/** It differs from the present one after a theft, or after a rotation before rules 7. */
+function firstNotationOf(bearer: Bearer): string {
+  return principalNotation(anyOf(bearer.map(({ former, principal }) => former[0] ?? principal)));
 }
 
 function describe(bearer: Bearer): string {
@@ -227,9 +234,9 @@ export function hasName(members: readonly NamedMember[], principal: JsonValue, n
 /** A read by name misses the rows under an earlier principal: that of a stolen key, or of a rotation before rules 7. */
 export function warningsOfReplacedKeys(members: readonly NamedMember[], names: readonly string[]): readonly string[] {
   return [...new Set(names)].flatMap((name) => {
-    const holders = membersCalled(members, name) ?? [];
-    if (holders.every((one) => (one.former[0] ?? one.principal) === one.principal)) return [];
-    const first = principalNotation(anyOf(holders.map((one) => one.former[0] ?? one.principal)));
+    const bearer = membersCalled(members, name) ?? [];
+    const first = firstNotationOf(bearer);
+    if (first === notationOf(bearer)) return [];
     return `@${name} has replaced a key, and the name does not find rows under former keys; its first principal was ${first}`;
   });
 }

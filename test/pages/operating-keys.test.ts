@@ -75,7 +75,7 @@ test.serial("adds a client by its card, and ends the policies of its stolen key"
   const stolen = (await ask(shop, "contract", "who")).trim();
   await run(shop, `juno contract policy 'role(${stolen}, "teller")' @client1`);
   bring(shop, admin, "juno-data/shop");
-  await run(admin, inText(page, "juno keys rotate NAME --stolen").replace("NAME", "shop"));
+  t.regex(await run(admin, inText(page, "juno keys rotate NAME --stolen").replace("NAME", "shop")), /teller/);
   t.regex(await run(admin, inText(page, "juno keys reclaim").replace("NAME", "shop")), /teller/);
   await followSection(t, admin, [page, "Policies that stay"]);
   t.notRegex(await run(admin, inText("members.md", "juno client remove")), /teller/);

@@ -9,6 +9,7 @@ export const searches: { readonly alone: readonly string[]; readonly together: r
   together: [
     "actors/message-costs",
     "chaos/linearizability/check-linearizable",
+    "cli/change/names-and-keys",
     "hopper/check/{bounds,conservation,forgery}",
     "hopper/finance/{open-items,state}",
     "hopper/run/{freeze,generated-code,generated-programs,hostile,laws,rows}",
@@ -98,7 +99,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "cluster/files/key-file",
       "cluster/ops/export/{compose,kubernetes,running-pods,systemd}",
       "cluster/ops/launch/launcher",
-      "e2e/{authority,configuration,demo,founding,members,new-cluster,protected-keys,recovery,up}",
+      "e2e/{authority,configuration,demo,founding,lasting-names,members,new-cluster,protected-keys,recovery,up}",
       "monitoring/*",
       "operator/*",
       "pages/help/*",

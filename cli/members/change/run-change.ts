@@ -14,10 +14,10 @@ import { changerIdOf, type InForce } from "../../../wire/configuration.ts";
 import { approvalsNeeded } from "../../../wire/next-configuration.ts";
 import type { Checked, Configuration } from "../../../wire/types.ts";
 import { type Context, fail } from "../../context.ts";
-import { holderOf, type KeyHolder, reportOpenGrants } from "../../contract/open-grants.ts";
+import { holderOf, reportOpenGrants } from "../../contract/open-grants.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../../print-data.ts";
-import { reclaimStolen } from "../reclaim.ts";
+import { reclaimStolen, stolenIn } from "../reclaim.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
 import { confirmChange } from "./confirm-change.ts";
 import { describeChange, showIndex } from "./describe.ts";
@@ -141,17 +141,6 @@ async function reportRemoved(
     context.process.stderr.write(
       `warning: policies that it has set may still hold. Next: ${commandLine("keys", "revoke", argument)}\n`,
     );
-}
-
-/** The clients and admins whose keys this change has replaced without their consent. */
-function stolenIn(next: Configuration, { steps }: Change): readonly KeyHolder[] {
-  const puts = steps.flatMap(({ step }) =>
-    step?.$case === "put" && step.value.consent.length === 0 ? step.value : [],
-  );
-  return next.retired
-    .filter(({ lastIndex }) => lastIndex === next.index)
-    .filter(({ role, id }) => puts.some((put) => put.role === role && put.member?.id === id))
-    .map(({ role, id }) => holderOf(next, role, id));
 }
 
 async function send(
