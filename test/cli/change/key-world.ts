@@ -16,7 +16,7 @@ import { type Data, principal } from "../../../hopper/run/value.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";
-import { namedMembersOf } from "../../../sdk/named-members.ts";
+import { type ListedMember, namedMembersOf } from "../../../sdk/named-members.ts";
 import { keyPrincipal } from "../../../state-machine/change-members.ts";
 import { encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, configurationOf } from "../../../wire/configuration.ts";
@@ -45,7 +45,7 @@ export function foundWorld(): World {
   return { machine: createNodeStateMachine(cluster, configuration), index: 1, keys };
 }
 
-export const membersIn = (world: World) => namedMembersOf(world.machine.configuration());
+export const membersIn = (world: World): readonly ListedMember[] => namedMembersOf(world.machine.configuration());
 
 export function keyOf(world: World, name: string): KeyPair {
   const key = world.keys.get(name);
