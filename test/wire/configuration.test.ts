@@ -125,7 +125,12 @@ test("a cluster grows from 1 to 4 validators in one step, and one node replaces 
   const replaced = must(ready(replacing, 5));
   t.deepEqual(ids(replaced.validators), [2, 3, 4, 5]);
   t.deepEqual(replaced.retired, [{ role: "node", id: 1, publicKey: node(1).publicKey, lastIndex: replaced.index }]);
-  const retired = replaced.retired.map((one) => ({ ...one, isPrincipal: undefined }));
+  const retired = replaced.retired.map((one) => ({
+    ...one,
+    isPrincipal: undefined,
+    name: undefined,
+    isReclaimed: undefined,
+  }));
   t.deepEqual(decodeConfiguration(encodeConfiguration(replaced)), { ...replaced, retired });
 });
 
