@@ -19,7 +19,7 @@ test("clients, keys and nodes change while a cluster runs", async (t) => {
 
   await run(0, "client", "add", "shop");
   await run(0, "send", "--config", join(dir, "shop/config.toml"), "CreateAccount Acct1");
-  await run(0, "keys", "rotate", "client0", "--stolen");
+  t.regex((await run(4, "keys", "rotate", "client0", "--stolen")).stderr, /needs rules 3.*keys reclaim client0/s);
   await run(0, "send", "CreateAccount Acct2");
 
   await run(0, "readonly", "on", "stolen key");

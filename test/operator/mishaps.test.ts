@@ -122,9 +122,8 @@ test.serial("the admins give an owner its coins back, although the thief has cha
   await at("admin0", "contract", "call", "std/coin", `issue(Unit(${owner}, "USD"), main(${owner}), 9)`);
   await at("admin0", "keys", "rotate", "shop");
   await at("admin0", ...seize);
-  await at("admin0", "keys", "rotate", "shop", "--stolen");
   t.true(await isRefused("admin0", spend));
-  await at("admin0", "keys", "reclaim", "shop");
+  await at("admin0", "keys", "rotate", "shop", "--stolen");
   await at("admin0", ...spend);
   t.true(await isRefused("client0", spend));
   t.true(await isRefused("client0", seize));
