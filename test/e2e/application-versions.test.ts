@@ -169,12 +169,13 @@ test.serial("versions change under load and kill -9; restarts, new members, back
   await cluster.agreement();
   t.is((await ledger.query("application", "count")).text, `v3 ${results.length}`);
   for (const node of [0, 1, 2, 3, 4]) await cluster.end(node, "SIGKILL");
-  for (const data of globSync(join(dir, "*/data"))) rmSync(data, { recursive: true });
+  for (const data of globSync(join(dir, "node*/data"))) rmSync(data, { recursive: true });
 
   const next = join(dir, "next");
   const recover = [
     "recover",
     backup,
+    "--only-named",
     "--genesis",
     cluster.layout.genesis,
     "-n",
