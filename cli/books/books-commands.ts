@@ -233,7 +233,7 @@ const undo = buildCommand<UndoFlags, [string, string], Context>({
     customUsage: [{ input: "trade postings.csv --check", brief: "shows how the balances would change" }],
     fullDescription:
       "Run the command that the import has printed, even if the file has changed since. An interrupted undo can be run again, and the corrected file can then be imported.\n" +
-      "Without --entries, it reverses the postings that the file has now, also those that an earlier, overlapping file has brought.",
+      "Without --entries, it reverses the postings that the file has now, if one import has made them all. Otherwise it prints a command for each import.",
   },
 });
 

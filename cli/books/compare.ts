@@ -24,8 +24,12 @@ export type Compared = {
   readonly fate?: Fate;
 };
 
-/** `isInFile` says whether the file has a posting with this reference. */
-export type Comparing = OpenBook & { readonly isInFile: (ref: string) => boolean };
+export type Comparing = OpenBook & {
+  /** Whether the file has a posting with this reference. */
+  readonly isInFile: (ref: string) => boolean;
+  /** True if a posting that would be `reversed` is `new`, under its next revision. */
+  readonly revivesReversed?: boolean;
+};
 
 /** In the order of `postings`. */
 export async function compare(
@@ -47,7 +51,7 @@ export async function compare(
     // An exported journal has the reversals and the revisions as postings of their own.
     const isReplaceable = isReversed && ![undoOf(ref), revisionOf(posting.ref, revision + 1)].some(comparing.isInFile);
     const differs = found !== null && !isSamePosting(posting, found);
-    if (isReplaceable && (differs || fate.hasUndo))
+    if (isReplaceable && (differs || fate.hasUndo || comparing.revivesReversed))
       return fate.isInEffect
         ? { posting, ref, found: found ?? undefined, fate, status: "restored" }
         : { posting, ref, status: "new" };
@@ -68,7 +72,10 @@ export function whyConflict(posting: CheckedPosting, found: JournalPosting): str
   if (!found.day.startsWith(year))
     return `${has}; if the numbers start again each year, add --prefix ${year}-; ${remedy}`;
   const isUnrelated = found.day !== posting.day && legsKey(found) !== legsKey(posting);
-  return `${has}; ${remedy}${isUnrelated ? "; if this file is from another source with its own numbers, add --prefix" : ""}`;
+  const keeping = isUnrelated
+    ? "if this file is from another source with its own numbers, add --prefix"
+    : "if this is another posting, give it another reference";
+  return `${has}; ${keeping}; ${remedy}`;
 }
 
 export function whyRestored({ ref, fate }: Compared): string {

@@ -2,6 +2,7 @@
  * Writes the message of an import that stops because a bank's export allows two readings.
  *
  * Rule  it names every row and posting in doubt, since `--allow-similar` answers for all of them
+ * Rule  reversals come last, since a payment that the file lacks may be real
  */
 import { commandLine } from "../../config/juno-command.ts";
 import { showAmount } from "../../sdk/decimals.ts";
@@ -10,7 +11,15 @@ import { shiftDay } from "./days.ts";
 import { type FileJob, wordsOf } from "./file-job.ts";
 import { type Balances, type Doubts, type Pair, pairsOf, type Twins } from "./find-doubts.ts";
 import { negated } from "./look-up.ts";
-import { amountOf, type BankMatch, type BookLine, hasSameReference, newRowsOf, sumOf } from "./match-bank.ts";
+import {
+  amountOf,
+  type BankMatch,
+  type BookLine,
+  hasSameReference,
+  newRowsOf,
+  returnedOf,
+  sumOf,
+} from "./match-bank.ts";
 import { unusedPrefix } from "./references.ts";
 import { askDirection } from "./sheet/find-sides.ts";
 import { quoted } from "./sheet/mistakes.ts";
@@ -25,12 +34,16 @@ export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, fi
   if (lacksDirection) return explainDirection(job, match.rows, file);
   const named = [
     ...section(
-      "The file lacks these imported payments. Reverse each one that the bank has cancelled or changed, or that the file has under another reference:",
-      describeLacking(job, match, lacking),
+      "The file lacks these imported payments. Keep each one that the bank still has, as on another statement or card:",
+      describeLacking(match, lacking),
     ),
     ...section(
       "A newer export has not brought these rows. Delete each one that the bank has cancelled or changed since:",
-      outdated.map(describeRow),
+      outdated.filter(({ line }) => !match.revived.has(line)).map(describeRow),
+    ),
+    ...section(
+      "The book has reversed these payments. Delete each row that the bank has cancelled, or that the book has in another form:",
+      outdated.flatMap((row) => describeRevived(row, match.revived.get(row.line))),
     ),
     ...section(
       "These rows equal imported payments, but nothing shows that the exports overlap. Export from an earlier day, or delete each row that is the same payment:",
@@ -53,6 +66,10 @@ export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, fi
     ...(differing === undefined ? [] : explainBalances(job, match, differing, named.length === 0)),
     ...named,
     ...(named.length === 0 ? [] : adviseFlags(job, match, doubts)),
+    ...section(
+      "Only if the bank has cancelled or changed a lacking payment, or the file has it under another reference, reverse it and import the file again:",
+      lacking.map((line) => reversingCommand(job, line)),
+    ),
     "Nothing was sent.",
   ]
     .map(visible)
@@ -94,7 +111,11 @@ function describe({ day, memo }: Pick<CheckedPosting, "day" | "memo">, amount: s
   return `${day}, ${memo === "" ? "" : `${quoted(memo)}, `}${amount}`;
 }
 
-function describeLacking(job: FileJob, match: BankMatch, lacking: readonly BookLine[]): readonly string[] {
+function describeRevived(row: CheckedPosting, line: BookLine | undefined): readonly string[] {
+  return line === undefined ? [] : [`${describeRow(row)} was posted as ${quoted(line.posting.ref)}`];
+}
+
+function describeLacking(match: BankMatch, lacking: readonly BookLine[]): readonly string[] {
   if (lacking.length === 0) return [];
   const fresh = new Map(newRowsOf(match).map((row) => [`${row.day} ${amountOf(row)}`, row.line]));
   return lacking.flatMap((line) => {
@@ -105,7 +126,6 @@ function describeLacking(job: FileJob, match: BankMatch, lacking: readonly BookL
       ...(opposite === undefined
         ? []
         : [`  If line ${opposite} is this payment, one import has the wrong --money-in.`]),
-      `  ${reversingCommand(job, line)}`,
     ];
   });
 }
@@ -149,14 +169,21 @@ function adviseFlags(job: FileJob, match: BankMatch, { lacking, unproven }: Doub
   const { checked } = job;
   const hasOwnReference = ({ row, posting }: Pair): boolean => hasSameReference(checked, row, posting);
   const inDoubt = new Set(unproven);
-  const others = pairsOf(match).filter((pair) => !inDoubt.has(pair));
+  const others = pairsOf(match).filter((pair) => !inDoubt.has(pair) && match.matched.get(pair.row.line) === pair);
+  const returned = returnedOf(match);
   const prefix = `--prefix ${unusedPrefix(match.lines.map(({ posting }) => posting.ref))}`;
   const needsPrefix = unproven.some(hasOwnReference);
-  const posted = others.filter((pair) => needsPrefix || !hasOwnReference(pair));
+  const posted = others.filter((pair) => needsPrefix || !hasOwnReference(pair) || returned.has(pair.posting.ref));
   // A second card explains the lacking payments, and its fares can have the references of the first card's.
-  const skipped = needsPrefix || lacking.length === 0 || checked.hasIdentifiers ? [] : others.filter(hasOwnReference);
+  const skipped =
+    lacking.length === 0 || checked.hasIdentifiers ? [] : [...new Set(others).difference(new Set(posted))];
+  const conditions = [
+    lacking.length > 0 && "the bank still has the lacking payments",
+    match.revived.size > 0 && "the bank has made the reversed payments after all",
+    "the remaining rows are different payments",
+  ].filter((condition) => condition !== false);
   return [
-    `Delete any other row that the bank no longer has. If the rest are different payments, add --allow-similar${needsPrefix ? ` ${prefix}` : ""}.`,
+    `Delete any other row that the bank no longer has. If ${conditions.join(", and ")}, add --allow-similar${needsPrefix ? ` ${prefix}` : ""}.`,
     posted.length > 0 &&
       `That also posts ${listRows(posted)}, whose day and amount the book has. First delete each one that is the same payment.`,
     skipped.length > 0 &&

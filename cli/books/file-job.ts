@@ -90,6 +90,17 @@ export async function readFile(
   return { ...job, isInFile: staging.hasPosting, checked, previewWith, mistakes: { first: [], count: 0 } };
 }
 
+/** The command that reverses the postings at these log indexes. `flags` are those of an import or an undo. */
+export function undoCommand(
+  name: string,
+  file: string,
+  { first, last }: { readonly first: number; readonly last: number },
+  { postings, ...flags }: FileFlags & { readonly postings: number | undefined },
+): string {
+  const words = wordsOf({ postings, ...flags, refused: undefined, allowSimilar: undefined, timeout: undefined });
+  return commandLine("books", "undo", name, file, "--entries", `${first}-${last}`, ...words);
+}
+
 /** The flags as words of a command line. */
 export function wordsOf(flags: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(flags).flatMap(([key, given]) => {

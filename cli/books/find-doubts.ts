@@ -22,6 +22,7 @@ import {
 } from "./match-bank.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
+import { areOtherMemos } from "./similar.ts";
 
 export type Pair = BookLine & { readonly row: CheckedPosting };
 
@@ -35,7 +36,7 @@ export type Doubts = {
   readonly differing: Balances | undefined;
   /** Rule 3: the imported lines that the file should have. */
   readonly lacking: readonly BookLine[];
-  /** Rule 4: the new rows that a newer export should have brought. */
+  /** Rule 4: the new rows that the book may have dropped, because they are reversed or a newer export lacks them. */
   readonly outdated: readonly CheckedPosting[];
   /** Rule 5: the rows that may only be equal to their lines. */
   readonly unproven: readonly Pair[];
@@ -60,6 +61,9 @@ type Facts = Surroundings & {
   /** The first day of which the file has all payments. For a card's statement, that is its first day of posting. */
   readonly coveredFrom: string;
 };
+
+/** For each row. It keeps the comparison linear, and a card has fewer payments on a day. */
+const comparedTextsMax = 100;
 
 export function pairsOf({ lines }: BankMatch): readonly Pair[] {
   return lines.filter((line): line is Pair => line.row !== undefined);
@@ -102,7 +106,7 @@ export function findDoubts(job: FileJob, match: BankMatch, around: Surroundings,
     differing,
     // Balances say nothing about lines that add up to 0, as on a card that is paid off.
     lacking: agrees && sumOf(job, lacking) !== 0n ? [] : lacking,
-    outdated: allowSimilar ? [] : findOutdated(facts),
+    outdated: allowSimilar ? [] : findOutdated(match, facts),
     unproven: agrees ? [] : fitsAsNew ? unnamed : findUnproven(facts, unnamed),
     entered: allowSimilar ? [] : findEntered(facts, agrees),
     received: allowSimilar ? [] : findReceived(match, facts),
@@ -112,7 +116,7 @@ export function findDoubts(job: FileJob, match: BankMatch, around: Surroundings,
 function factsOf(checked: CheckedFile, match: BankMatch, around: Surroundings): Facts {
   const { lines } = match;
   const shared = pairsOf(match).filter((pair) => pair.origin !== "hand" || hasSameIdentifier(checked, pair));
-  const imported = [...lines, ...around.later].filter((line) => isStanding(line) && line.origin !== "hand");
+  const imported = [...lines, ...around.later].filter(isImported);
   const firstPosted = checked.postedOn.values().reduce((first, day) => (day < first ? day : first), "9999");
   return {
     ...around,
@@ -153,16 +157,66 @@ function sharesDirection(match: BankMatch, { checked, lines, fresh }: Facts): bo
   });
 }
 
-function findLacking({ checked: { firstDay }, lines, fresh, lastImported, coveredFrom }: Facts): readonly BookLine[] {
+function findLacking(facts: Facts): readonly BookLine[] {
+  const { checked, lines, fresh, lastImported, coveredFrom } = facts;
+  const { firstDay } = checked;
   // The payments of that day were no longer pending when the book got them.
   const mayBeginLate = lastImported >= shiftDay(firstDay, settlingDays) && fresh.every(({ day }) => day > firstDay);
   const from = latest([coveredFrom, shiftDay(firstDay, mayBeginLate ? 1 : 0)]);
-  return lines.filter(
-    (line) => line.row === undefined && isStanding(line) && line.origin !== "hand" && line.posting.day >= from,
-  );
+  const unlisted = lines.filter((line) => line.row === undefined && isImported(line) && line.posting.day >= from);
+  return mayOverlap(facts, unlisted) ? unlisted : [];
 }
 
-function findOutdated({ checked, fresh, shared, lastImported }: Facts): readonly CheckedPosting[] {
+function isImported(line: BookLine): boolean {
+  return isStanding(line) && line.origin !== "hand";
+}
+
+/**
+ * A card's statements are cut by the day of posting, so a purchase that is booked late has a day of the previous statement.
+ * False if the file meets the export of the `unlisted` lines only in this way: for at most `settlingDays`, and with no payment in common.
+ */
+function mayOverlap(facts: Facts, unlisted: readonly BookLine[]): boolean {
+  const { checked, fresh, shared, lastImported } = facts;
+  const { firstDay, lastDay, balance, postedOn } = checked;
+  const firstUnlisted = unlisted[0]?.posting.day ?? firstDay;
+  const lastUnlisted = unlisted.at(-1)?.posting.day ?? lastDay;
+  const isNewer = lastImported <= lastDay;
+  const common = isNewer ? { from: firstDay, to: lastUnlisted } : { from: firstUnlisted, to: lastDay };
+  const hasOwnDays = firstDay < common.from || common.to < lastDay;
+  const statesItsPeriod = balance !== undefined || (isNewer && postedOn.size > 0);
+  if (statesItsPeriod || !hasOwnDays || daysBetween(common.from, common.to) > settlingDays) return true;
+  const rows = fresh.filter(({ day }) => common.from <= day && day <= common.to);
+  if (shared.length === 0) return mayBeImported(facts, rows);
+  // If such a statement is imported again, the book has its rows from the first time, after the unlisted lines.
+  const newestIndex = unlisted.reduce((newest, { posting }) => Math.max(newest, posting.index), 0);
+  const isRepeat = fresh.length === 0 && shared.every(({ posting }) => posting.index > newestIndex);
+  return !(isRepeat && firstDay < firstUnlisted);
+}
+
+/** True if one of the rows may be an imported payment with another identifier, sign, day or amount. */
+function mayBeImported({ earlier, lines, later }: Facts, rows: readonly CheckedPosting[]): boolean {
+  const imported = [...earlier, ...lines, ...later].filter(isImported);
+  const keyOf = (day: string, amount: string): string => `${day} ${amount.replace("-", "")}`;
+  const payments = new Set(imported.map(({ posting, amount }) => keyOf(posting.day, amount)));
+  const byDay = Map.groupBy(imported, ({ posting }) => posting.day);
+  const shifts = Array.from({ length: 2 * settlingDays + 1 }, (_, i) => i - settlingDays);
+  return rows.some((row) => {
+    const sameDay = byDay.get(row.day) ?? [];
+    return (
+      shifts.some((days) => payments.has(keyOf(shiftDay(row.day, days), amountOf(row)))) ||
+      sameDay.length > comparedTextsMax ||
+      sameDay.some(({ posting }) => !areOtherMemos(posting.memo, row.memo))
+    );
+  });
+}
+
+function findOutdated({ revived }: BankMatch, facts: Facts): readonly CheckedPosting[] {
+  const passedOver = new Set(findPassedOver(facts));
+  return facts.fresh.filter((row) => revived.has(row.line) || passedOver.has(row));
+}
+
+/** The new rows that a newer export should have brought. */
+function findPassedOver({ checked, fresh, shared, lastImported }: Facts): readonly CheckedPosting[] {
   const [firstShared] = shared;
   if (firstShared === undefined || lastImported < checked.lastDay) return [];
   const between = fresh.filter(({ day }) => firstShared.posting.day <= day && day < lastImported);

@@ -2,6 +2,7 @@
  * Finds the postings that `juno books undo` reverses.
  *
  * Rule  the log decides what an import has posted. The file only has to if the same signer has posted something else meanwhile
+ * Rule  without `--entries`, the log has to show that one import has made all of the file's postings
  */
 import { DatabaseSync } from "node:sqlite";
 import { journalPages } from "../../sdk/books.ts";
@@ -10,14 +11,18 @@ import { visible } from "../print-data.ts";
 import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
 import { type Compared, compare } from "./compare.ts";
-import { type BookJob, type FileFlags, type FileJob, readFile } from "./file-job.ts";
+import { type BookJob, type FileFlags, type FileJob, readFile, undoCommand } from "./file-job.ts";
 import { fatesOf, lookUp } from "./look-up.ts";
 import { compareBank, hasSameReference, matchBank } from "./match-bank.ts";
 import { revisionOf, withoutRevision } from "./references.ts";
 import { batchesOf, counted, startProgress } from "./send-all.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
+import { splitByRun } from "./split-by-run.ts";
 
 type Entries = { readonly first: number; readonly last: number };
+
+/** The log indexes of reversed postings. An index is undefined if the gateway lacks its entry. */
+type Reversed = readonly (number | undefined)[];
 
 /** `postings` is the number that the import has made within `entries`. */
 export type ImportedFlags = FileFlags & { readonly entries?: Entries; readonly postings?: number };
@@ -86,7 +91,15 @@ export async function findImported(
   const fileJob = await readFile(job, flags, file, "undo");
   const reversed = await addFromFile(fileJob, { entries, isPrinted }, file, all);
   const named = () => all.postings().filter(({ line }) => line !== undefined);
-  if (countOf(named()) + reversed >= (wanted ?? Number.POSITIVE_INFINITY)) return { ...all, postings: named };
+  if (entries === undefined) {
+    await requireOneImport(job, flags, file, named(), reversed);
+    return { ...all, postings: named };
+  }
+  const reversedThere = reversed.filter(
+    (index) => index === undefined || (entries.first <= index && index <= entries.last),
+  );
+  if (countOf(named()) + reversedThere.length >= (wanted ?? Number.POSITIVE_INFINITY))
+    return { ...all, postings: named };
   if (!hasLog && wanted !== undefined)
     throw new Stop(
       "Nothing was sent: the file lacks postings of that import, and this gateway cannot list them. Give the file as it was imported, or use a gateway that has the whole log",
@@ -94,6 +107,45 @@ export async function findImported(
   const unnamed = signed().filter(({ line }) => line === undefined);
   await checkUnnamed(job, unnamed, count, wanted !== undefined);
   return { ...all, postings: named };
+}
+
+/** Throws `Stop` with a command for each import. Reversed postings count, or a second undo would go on to the previous export. */
+async function requireOneImport(
+  { session, book }: BookJob,
+  flags: FileFlags,
+  file: string,
+  postings: IteratorObject<Found>,
+  reversed: Reversed,
+): Promise<void> {
+  const days = new Map(postings.map(({ index, day }) => [index, day]));
+  const [last] = days.keys();
+  if (last === undefined) return;
+  const indexes = new Set([...days.keys(), ...reversed.filter((index) => index !== undefined)]);
+  const ranges = await splitByRun(
+    session,
+    [...indexes].sort((a, b) => a - b),
+  );
+  if (ranges?.length === 1) return;
+  const commands = (ranges ?? []).toReversed().flatMap((range) => {
+    const standing = range
+      .map((index) => days.get(index))
+      .filter((day) => day !== undefined)
+      .sort();
+    if (standing.length === 0) return [];
+    const entries = { first: range[0] ?? 0, last: range.at(-1) ?? 0 };
+    return [
+      `  ${counted(standing.length)} from ${standing[0]} to ${standing.at(-1)}:`,
+      `    ${undoCommand(book.name, file, entries, { ...flags, postings: range.length })}`,
+    ];
+  });
+  const flaw =
+    ranges === undefined
+      ? "this gateway lacks the entries that show which import has made the file's postings. Use the command that the import has printed."
+      : "the file's postings are in several ranges of the log, as when exports overlap. Run the command of each range that you want to undo; the newest is first.";
+  // No posting is at entry 1, so this range counts as a wide one, in which postings by hand are left alone.
+  const whole = undoCommand(book.name, file, { first: 1, last }, { ...flags, postings: undefined });
+  const lines = [`Nothing was sent: ${flaw}`, ...commands, `To undo them whichever import has made them: ${whole}`];
+  throw new Stop(lines.map(visible).join("\n"));
 }
 
 /** False if the gateway cannot list the book's postings. */
@@ -135,13 +187,13 @@ async function checkUnnamed(job: BookJob, unnamed: Iterable<Found>, count: numbe
   );
 }
 
-/** Returns how many of the file's postings are at the entries and reversed already. It does not add those. */
+/** Returns the file's postings that are reversed already, and does not add those. */
 async function addFromFile(
   job: FileJob,
   { entries, isPrinted }: { readonly entries: Entries | undefined; readonly isPrinted: boolean },
   file: string,
   all: Imported,
-): Promise<number> {
+): Promise<Reversed> {
   const { session, staging, checked, mistakes } = job;
   const match =
     checked.account === undefined
@@ -150,10 +202,10 @@ async function addFromFile(
           isGone(error) ? undefined : Promise.reject(error),
         );
   using progress = startProgress(session, "postings compared", checked.postings);
-  let reversed = 0;
+  const reversed: (number | undefined)[] = [];
   for (const batch of batchesOf(staging.postings())) {
     const rows = await (match === undefined ? compare(job, batch) : compareBank(job, match, batch));
-    if (entries !== undefined) reversed += await countReversed(job, rows, entries);
+    reversed.push(...(await findReversed(job, rows)));
     for (const compared of rows) {
       const { posting, ref, status, found } = compared;
       const skipped = whySkipped(compared, entries);
@@ -185,19 +237,16 @@ async function addFromFile(
   return reversed;
 }
 
-/** A row whose posting was undone has the next revision by now. A posting whose entry the gateway lacks counts too. */
-async function countReversed(job: BookJob, rows: readonly Compared[], entries: Entries): Promise<number> {
+/** A row whose posting was undone has the next revision by now. */
+async function findReversed(job: BookJob, rows: readonly Compared[]): Promise<Reversed> {
   const candidates = rows
-    .filter((row) => whySkipped(row, entries) === "before")
+    .filter((row) => whySkipped(row, undefined) === "before")
     .map(({ ref, status }) => {
       const stem = withoutRevision(ref);
       return status === "new" ? revisionOf(stem, Number(ref.slice(stem.length + 1)) - 1) : ref;
     });
   const used = await lookUp(job, candidates);
-  return [...used.values()].filter(
-    ({ isReversed, posting }) =>
-      isReversed && (posting === null || (entries.first <= posting.index && posting.index <= entries.last)),
-  ).length;
+  return [...used.values()].filter(({ isReversed }) => isReversed).map(({ posting }) => posting?.index);
 }
 
 function whySkipped(

@@ -16,9 +16,17 @@ import { isGone } from "../with-gateway.ts";
 import { checkOuterRows } from "./check-outer-rows.ts";
 import { type Compared, compare, type Status, whyConflict, whyRestored } from "./compare.ts";
 import { explainDirection, explainDoubts } from "./explain-doubts.ts";
-import { type FileFlags, type FileJob, readFile, withBook, wordsOf } from "./file-job.ts";
+import { type FileFlags, type FileJob, readFile, undoCommand, withBook, wordsOf } from "./file-job.ts";
 import { type Balances, balancesOf, findDoubts } from "./find-doubts.ts";
-import { type BankMatch, compareBank, hasSameReference, matchBank, newRowsOf, readSurroundings } from "./match-bank.ts";
+import {
+  type BankMatch,
+  compareBank,
+  hasSameReference,
+  matchBank,
+  newRowsOf,
+  readSurroundings,
+  reviveReversed,
+} from "./match-bank.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
 import { legsKey, unusedPrefix, withoutRevision } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
@@ -139,6 +147,7 @@ async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promis
     const match = await matchBank(job, checked.account, allowSimilar);
     if (!allowRepeats) checkOuterRows(job, match);
     if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
+    reviveReversed(job, match);
     const around = await readSurroundings(job, match);
     const message = explainDoubts(job, match, findDoubts(job, match, around, allowSimilar), file);
     if (message !== undefined) throw new Stop(message);
@@ -230,19 +239,12 @@ function report({ process }: Context, run: Run, flags: ImportFlags, name: string
     `${counted(done)}: ${counts.new} new, ${counts.present + counts.reversed} already in the book, ${refusals} refused${open}.\n`,
   );
   if (entries !== undefined && open === "") {
-    const same = wordsOf({
-      postings: counts.new,
-      ...flags,
-      refused: undefined,
-      allowSimilar: undefined,
-      timeout: undefined,
-    });
-    process.stderr.write(
-      `To undo the new postings: ${commandLine("books", "undo", name, file, "--entries", entries.join("-"), ...same)}\n`,
-    );
+    const [first, last] = entries;
+    const command = undoCommand(name, file, { first, last }, { ...flags, postings: counts.new });
+    process.stderr.write(`To undo the new postings: ${command}\n`);
     if (counts.present > 0)
       process.stderr.write(
-        "Without --entries, it also undoes those already in the book, as after an interrupted run.\n",
+        "If an interrupted run has posted some of the others, leave out --entries and --postings to get its command.\n",
       );
   }
   if (refusals === 0) return;

@@ -35,6 +35,8 @@ export type BankMatch = {
   readonly lines: readonly BookLine[];
   /** By the row's line in the file. */
   readonly matched: Map<number, BookLine>;
+  /** By the row's line in the file: the reversed posting that a new row would bring back. */
+  readonly revived: Map<number, BookLine>;
   /** The references that the new rows have got. */
   readonly chosen: Set<string>;
 };
@@ -101,14 +103,13 @@ export async function matchBank(job: FileJob, account: string, needsReference: b
   const { checked } = job;
   const rows = [...job.staging.postings()];
   const { opening, lines } = await readLines(job, { account, rows }, { from: checked.firstDay, to: checked.lastDay });
-  const match: BankMatch = { account, rows, opening, lines, matched: new Map(), chosen: new Set() };
+  const match: BankMatch = { account, rows, opening, lines, matched: new Map(), revived: new Map(), chosen: new Set() };
   const standing = lines.filter(isStanding);
   const reversed = lines.filter(({ posting, fate }) => posting.reverses === null && !fate.isInEffect && !fate.hasUndo);
   pair(match, standing, (posting) => nameOf(checked, posting));
   pair(match, reversed, (posting) => nameOf(checked, posting) + legsKey(posting));
   if (needsReference) return match;
-  const hasNoIdentifier = ({ origin, posting }: BookLine): boolean =>
-    !checked.hasIdentifiers || origin === "hand" || hasDerivedReference(posting);
+  const hasNoIdentifier = (line: BookLine): boolean => lacksIdentifier(checked, line);
   // A file has to have the imported lines of its days, but need not have the others.
   const candidates = standing
     .filter((line) => line.row === undefined && hasNoIdentifier(line))
@@ -125,6 +126,50 @@ export async function matchBank(job: FileJob, account: string, needsReference: b
   );
   pair(match, returns, () => "");
   return match;
+}
+
+function lacksIdentifier({ hasIdentifiers }: CheckedFile, { origin, posting }: BookLine): boolean {
+  return !hasIdentifiers || origin === "hand" || hasDerivedReference(posting);
+}
+
+/** The references of the postings whose reversal the file lists as a row. */
+export function returnedOf({ lines }: BankMatch): ReadonlySet<string | null> {
+  return new Set(lines.filter(({ row }) => row !== undefined).map(({ posting }) => posting.reverses));
+}
+
+/**
+ * A reversed posting leaves nothing in the account, so its row is new again: the bank may have collected an expired hold after all.
+ * The row stays paired if another posting has replaced the reversed one, or if the file has nothing that came after the reversal.
+ */
+export function reviveReversed({ checked }: FileJob, match: BankMatch): void {
+  const { lines, matched, revived } = match;
+  const returned = returnedOf(match);
+  const imported = lines.filter(({ row, origin }) => row !== undefined && origin !== "hand");
+  const newestIndex =
+    newRowsOf(match).length > 0
+      ? Number.POSITIVE_INFINITY
+      : imported.reduce((newest, { posting }) => Math.max(newest, posting.index), 0);
+  const keyOf = ({ posting, amount }: BookLine): string => `${posting.day} ${amount}`;
+  const unlisted = Map.groupBy(
+    lines.filter((line) => line.row === undefined && isStanding(line)),
+    keyOf,
+  );
+  for (const line of lines) {
+    const { row, posting, fate } = line;
+    if (row === undefined || fate.isInEffect || returned.has(posting.ref)) continue;
+    const reversalIndex = fate.last.posting?.index ?? posting.index;
+    const replacement = unlisted
+      .get(keyOf(line))
+      ?.find(
+        (other) => other.row === undefined && (lacksIdentifier(checked, other) || other.posting.index > reversalIndex),
+      );
+    if (replacement !== undefined) replacement.row = row;
+    else if (reversalIndex < newestIndex) {
+      delete line.row;
+      matched.delete(row.line);
+      revived.set(row.line, line);
+    }
+  }
 }
 
 /** Rejects with `gone` if the gateway lacks lines of these days. */
@@ -219,7 +264,7 @@ export async function compareBank(
 ): Promise<Compared[]> {
   const unmatched = rows.filter(({ line }) => !match.matched.has(line));
   const fresh = await (job.checked.hasIdentifiers
-    ? compare(job, unmatched)
+    ? compare({ ...job, revivesReversed: true }, unmatched)
     : withFreeReferences(job, match, unmatched));
   const known = rows.flatMap((posting): Compared[] => {
     const line = match.matched.get(posting.line);

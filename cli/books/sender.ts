@@ -97,7 +97,8 @@ export async function untilGatewayHas({ books, context }: Session, index: number
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ReferenceTaken: "the book has another posting with this reference; if this one corrects it, reverse that one first",
+  ReferenceTaken:
+    "the book has another posting with this reference; use another reference, or, if this one corrects it, reverse that one first",
   PeriodClosed: "the book is closed up to this day or a later one; use a later day",
   NotOwner: "the owner of an account has not signed; see --client and --cosigner",
   NotKeeper: "only the keeper adds an account, or enters a posting that changes no balance",

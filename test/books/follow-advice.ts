@@ -22,7 +22,7 @@ export function withoutMarks(marked: string): string {
   return marked.replaceAll(/\|[=!]/g, "|");
 }
 
-/** Imports until that succeeds, and returns the messages of the stops. Throws if a stop posts something, or its advice leads nowhere. */
+/** Imports until that succeeds, and returns the messages of the stops. Throws if a stop posts something, advises a reversal first, or leads nowhere. */
 export async function importAsAdvised(
   book: BankBook,
   marked: string,
@@ -39,6 +39,8 @@ export async function importAsAdvised(
     stops.push(stderr);
     const isClean = code === 2 && (await book.balance()) === before;
     if (!isClean || stops.length > roundsMax) throw new Error([marked, ...stops].join("\n"));
+    if (/books reverse|reverse (it|the)/.test(stderr.split(/add --|Keep each/)[0] ?? ""))
+      throw new Error(`the first advice is a reversal: ${stderr}`);
     await follow(book, attempt, knowledge, stderr);
   }
   return stops;
@@ -83,9 +85,10 @@ async function follow(book: BankBook, attempt: Attempt, { isCard, longer }: Know
 /** Runs the printed command for each lacking posting that the bank no longer has. */
 async function reverseStale({ stale }: Attempt, message: string): Promise<boolean> {
   const count = stale.length;
-  for (const [, described = "", words = ""] of message.matchAll(
-    /^ {2}(".*)\n(?: {4}If .*\n)? {4}.*books reverse (.*)/gm,
-  )) {
+  const lacking = [...message.matchAll(/^ {2}(".*)/gm)].map(([, described = ""]) => described);
+  const commands = [...message.matchAll(/^ {2}.*books reverse (.*)/gm)].map(([, words = ""]) => words);
+  for (const [i, described] of lacking.entries()) {
+    const words = commands[i] ?? "";
     const place = stale.findIndex((part) => described.includes(textOf(part)));
     if (place < 0) continue;
     stale.splice(place, 1);

@@ -1,5 +1,6 @@
 /** Generated exports, cut anywhere and imported in any order, give the true balance, at once or by the advice of a stop. */
 import test from "ava";
+import { shiftDay } from "../../cli/books/days.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { bank, bookOpener } from "./bank-book.ts";
@@ -141,4 +142,71 @@ test.serial("consecutive and overlapping exports among postings by hand need no 
     }
   });
   await fc.assert(holds, { ...seededRuns(4), endOnFailure: true });
+});
+
+const dayOf = (day: number): string => shiftDay("2025-01-01", day);
+const shops = ["Grocer", "Baker", "Fuel", "Chemist", "Books", "Films", "Florist", "Garage", "Tailor", "Diner"];
+const withAndWithoutIdentifiers = ["Transaction ID", "Unread"].map((title) => `${title},Date,Description,Amount`);
+
+/** Eleven months with a purchase on most days, each booked up to three days later. */
+const purchases = fc.noBias(
+  fc.array(fc.record({ day: fc.nat(329), lag: fc.nat(3), shop: fc.constantFrom(...shops), cents: fc.nat(9_000) }), {
+    minLength: 330,
+    maxLength: 330,
+  }),
+);
+
+test.serial("a card's consecutive statements with late bookings leave the true balance, and few stop", async (t) => {
+  const seen = { statements: 0, stopped: 0 };
+  for (const [i, drawn] of (await fc.sample(purchases, seededRuns(4))).entries()) {
+    const book = await openBook();
+    const truth = drawn.map((made, n) => ({ ...made, id: `c${n}x`, cents: -100 - made.cents }));
+    let cents = 0;
+    for (let month = 0; month < 11; month++) {
+      const part = truth.filter(({ day, lag }) => Math.floor((day + lag) / 30) === month).sort((a, b) => a.day - b.day);
+      const rows = part.map((row) => `${row.id},${dayOf(row.day)},${row.shop},${(row.cents / 100).toFixed(2)}`);
+      const text = [withAndWithoutIdentifiers[i % 2], ...rows].join("|");
+      const stops = await importAsAdvised(book, text, {}, "--allow-repeats");
+      cents += part.reduce((sum, row) => sum + row.cents, 0);
+      t.is(await book.balance(), cents / 100, [text, ...stops].join("\n"));
+      t.true(stops.length <= 1, stops.join("\n"));
+      if (month > 0) seen.statements++;
+      seen.stopped += stops.length;
+    }
+  }
+  t.log(seen);
+  t.true(seen.stopped < seen.statements / 4);
+});
+
+test.serial("holds that expire, and may return under their first day, leave the true balance", async (t) => {
+  // Export n ends on day 3n + 2. A hold is missing from `absence` exports, beginning with the second one that covers its day.
+  const hold = fc.record({ day: fc.integer({ min: 1, max: 11 }), absence: fc.constantFrom(0, 1, 1, 2, 9) });
+  const titlesOf = fc.constantFrom(...withAndWithoutIdentifiers, "Unread,Date,Description,Amount,Balance");
+  let returns = 0;
+  const holds = fc.property(fc.array(hold, { minLength: 2, maxLength: 4 }), titlesOf, async (drawn, titles) => {
+    const book = await openBook();
+    const all = [
+      ...Array.from({ length: 18 }, (_, day) => ({ id: `p${day}x`, day, text: "Shop", amount: -10 - day, absence: 0 })),
+      ...drawn.map((made, n) => ({ ...made, id: `h${n}x`, text: `Hotel ${n}`, amount: -200 - n })),
+    ].sort((a, b) => a.day - b.day);
+    let previous: readonly Payment[] = [];
+    for (let n = 0; n < 6; n++) {
+      const listed = all.filter(({ day, absence }) => {
+        const age = n - Math.floor(day / 3);
+        return age === 0 || age > absence;
+      });
+      const rows = listed.map((row, i) => {
+        const cells = [row.id, dayOf(row.day), row.text, row.amount, sumOf(listed.slice(0, i + 1))];
+        return `${previous.includes(row) ? "=" : ""}${cells.slice(0, titles.split(",").length).join()}`;
+      });
+      const stale = previous.filter((row) => !listed.some(({ id }) => id === row.id)).map(({ text }) => text);
+      const text = [titles, ...rows].join("|");
+      const stops = await importAsAdvised(book, text, { stale }, "--allow-repeats");
+      t.is(await book.balance(), sumOf(listed), [text, ...stops].join("\n"));
+      returns += stops.filter((message) => message.includes("has reversed these payments")).length;
+      previous = listed;
+    }
+  });
+  await fc.assert(holds, { ...seededRuns(8), endOnFailure: true });
+  t.true(returns > 0);
 });

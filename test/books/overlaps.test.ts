@@ -1,7 +1,9 @@
 /** A bank's export is imported rightly or not at all. If it stops, its advice leads to the true balance under either reading. */
+import { writeFileSync } from "node:fs";
 import test from "ava";
-import { type BankBook, bank, bookOpener } from "./bank-book.ts";
-import { importAsAdvised, type Knowledge } from "./follow-advice.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { type BankBook, bank, bookOpener, textOf } from "./bank-book.ts";
+import { importAsAdvised, type Knowledge, withoutMarks } from "./follow-advice.ts";
 import { startBooks } from "./running-books.ts";
 import { verbsOf } from "./verbs-of.ts";
 import "../gateway/as-own-user.ts";
@@ -35,6 +37,8 @@ const cheque = ["@01", "CHQ-7", "Repairs=200", "Bank=-200"] as const;
 const settled = "a1x,@03,Rent,-640|b2x,@05,Grocer,-37";
 const withHold = `${ids}|${settled}|c3x,@07,Hotel,-210`;
 const march = `${card}|@02,@03,Books,-18|@14,@15,Metro,-3|@14,@15,Grocer,-41|@15,@15,Metro,-3`;
+const statement = `${ids}|a1x,@01,Rent,-640|b2x,@14,Baker,-4|c3x,@15,Chemist,-9`;
+const nextStatement = `${ids}|d4x,@13,Fuel,-60|e5x,@22,Baker,-4`;
 const morning = `${balanced}|@13,Tea,-1,999|@14,Metro,-3,996`;
 
 const ordinary: Readonly<Record<string, readonly [earlier: Earlier, file: string, balance: number]>> = {
@@ -50,6 +54,11 @@ const ordinary: Readonly<Record<string, readonly [earlier: Earlier, file: string
   "deposits and a balance that the book shares": [[opening], `${balanced}|@13,Pay,50,1050`, 1050],
   "deposits with a column of sides": [[], `${plain},Type|@20,Pay,7,Credit|@21,Tea,-2,Debit|@22,Cash,1,Deposit`, 6],
   "a card's next statement": [[march], `${card}|@13,@16,Fuel,-30|@20,@21,Metro,-3`, -98],
+  "a card's next statement without days of posting": [[statement], nextStatement, -717],
+  "a card's previous statement without days of posting": [[nextStatement], statement, -717],
+  "that next statement again": [[statement, nextStatement], nextStatement, -717],
+  "a late purchase on the last statement's last day": [[statement], `${plain}|@15,Fuel,-60|@20,Tea,-1`, -714],
+  "a purchase that is booked a week late": [[statement], `${ids}|d4x,@08,Fuel,-60|e5x,@20,Tea,-1`, -714],
   "a card's statement again": [[march], march, -65],
   "a beginning within a settled day": [
     [`${plain}|@03,Tea,-1|@03,Bus,-2|@10,Shop,-4`],
@@ -136,9 +145,30 @@ const doubtful: Readonly<Record<string, Doubtful>> = {
   ],
   "a changed amount": [
     [withHold],
-    /lacks these .*\n {2}"c3x" \(2025-03-07, "Hotel", -210.00\)\n.* books reverse \w+ c3x --day 2025-03-07/,
+    /lacks these .*\n {2}"c3x" \(2025-03-07, "Hotel", -210.00\)\n.*--allow-similar.\nOnly if .*\n.* books reverse \w+ c3x --day 2025-03-07/,
     [tipped, -903, { stale: ["c3x"] }],
     [tipped, -1113],
+  ],
+  "a purchase that is booked more than a week late": [
+    [statement],
+    /lacks these/,
+    [`${ids}|d4x,@07,Fuel,-60|e5x,@20,Tea,-1`, -714],
+  ],
+  "a changed amount and no payment in common": [
+    [statement],
+    /lacks these/,
+    [`${ids}|d4x,@15,Chemist Main Street,-12|e5x,@20,Tea,-1`, -657, { stale: ["c3x"] }],
+    [`${ids}|d4x,@15,Chemist Main Street,-12|e5x,@20,Tea,-1`, -666],
+  ],
+  "an overlap whose days have all moved": [
+    [statement],
+    /lacks these/,
+    [`${plain}|@13,Baker,-4|@14,Chemist,-9|@20,Tea,-1`, -654, { stale: ["b2x", "c3x"] }],
+  ],
+  "a payment that is lacking after the file's first day of posting": [
+    [march],
+    /lacks these/,
+    [`${card}|@13,@15,Fuel,-30|@20,@21,Tea,-1`, -96],
   ],
   "a changed identifier": [[withHold], /which line 3 equals/, [renamed, -887, { stale: ["c3x"] }], [renamed, -1097]],
   "a changed amount under the same identifier": [
@@ -178,9 +208,9 @@ const doubtful: Readonly<Record<string, Doubtful>> = {
     [`${plain}|=@03,Metro,-3|@05,Films,-13|@08,Chemist,-9`, -79],
   ],
   "a second card with a payment that was entered by hand": [
-    [cheque, `${ids}|a1x,@02,Tea,-1`],
+    [cheque, `${ids}|a1x,@12,Tea,-1`],
     /That also posts line 2,/,
-    [`${ids}|=b2x,@01,Cheque 7,-200|c3x,@03,Bus,-2`, -203],
+    [`${ids}|=b2x,@01,Cheque 7,-200|c3x,@13,Bus,-2`, -203],
   ],
   "an older export with a further payment": [
     [`${ids}|${settled}|e5x,@09,Tea,-1`],
@@ -262,6 +292,73 @@ test.serial("after the advised reversal, both exports import again, also in a cl
   t.regex((await importAsAdvised(book, newer, { stale: ["Hotel"] })).join(), /reverse .* --day 2025-03-09/);
   for (const again of [older, newer]) t.like(await book.load(again, ...bank), { code: 0 });
   t.is(await book.balance(), -865);
+});
+
+for (const titles of [ids, ids.replace("Transaction ID", "Unread")]) {
+  const first = `${titles}|${settled}|c3x,@07,Hotel,-210|d4x,@08,Tea,-1`;
+  const exportWith = (mark: string, more = "|f6x,@15,Films,-18"): string =>
+    `${titles}|=b2x,@05,Grocer,-37|${mark}c3x,@07,Hotel,-210|=d4x,@08,Tea,-1|=e5x,@12,Bus,-2${more}`;
+  const bookWithoutHold = async (): Promise<BankBook> => {
+    const book = await bookWith([first]);
+    const second = `${titles}|=b2x,@05,Grocer,-37|=d4x,@08,Tea,-1|e5x,@12,Bus,-2`;
+    await importAsAdvised(book, second, { stale: ["Hotel"] });
+    return book;
+  };
+
+  test.serial(`a reversed payment that returns stops the import, with the columns ${titles}`, async (t) => {
+    for (const [marked, balance] of [
+      [exportWith(""), -908],
+      [exportWith("!"), -698],
+      [exportWith("", ""), -890],
+    ] as const) {
+      const book = await bookWithoutHold();
+      t.like(await book.load(first, ...bank), { code: 0 }, "the old export brings nothing");
+      const stops = await importAsAdvised(book, marked);
+      t.regex(stops.join(), /has reversed these payments.*\n {2}line 3 .*"Hotel"/);
+      t.deepEqual([stops.length, await book.balance()], [1, balance], stops.join("\n"));
+    }
+  });
+
+  test.serial(`a payment that has returned is posted once, with the columns ${titles}`, async (t) => {
+    const book = await bookWithoutHold();
+    const file = withoutMarks(exportWith(""));
+    const { undo } = await book.load(file, ...bank, "--allow-similar");
+    t.regex(await must("export", book.name), /~2,2025-03-07,Bank,-210.00/);
+    for (const flags of [[], ["--allow-similar"]]) t.regex((await book.load(file, ...bank, ...flags)).stdout, /0 new/);
+    await undo();
+    t.is(await book.balance(), -680);
+  });
+
+  test.serial(`a reversed payment that was replaced needs no answer, with the columns ${titles}`, async (t) => {
+    for (const [leg, otherLeg, ...flags] of [
+      ["Travel=210", "Bank=-210"],
+      ["Bank=-210", "Unsorted=210"],
+      ["Travel=210", "Bank=-210", "--allow-similar"],
+    ] as const) {
+      const book = await bookWithoutHold();
+      await book.post("@07", "HOTEL", leg, otherLeg, "--allow-similar");
+      const { code, stderr } = await book.load(withoutMarks(exportWith("")), ...bank, ...flags);
+      t.deepEqual([code, await book.balance()], [0, -908], stderr);
+    }
+  });
+}
+
+test.serial("a reversed payment needs no answer if the file has its return, or nothing newer", async (t) => {
+  const book = await bookWith([withHold]);
+  await book.reverse("@09", "c3x");
+  t.like(await book.load(withHold, ...bank), { code: 0 });
+  t.like(await book.load(`${withHold}|d4x,@09,Returned,210|e5x,@10,Tea,-1`, ...bank), { code: 0 });
+  t.is(await book.balance(), -678);
+});
+
+test.serial("balances agree with a reversed payment that returns, whatever the reversal's day", async (t) => {
+  for (const day of ["@07", "@20"]) {
+    const file = `${ids},Balance|a1x,@03,Rent,-640,-640|b2x,@05,Tea,-1,-641|c3x,@07,Hotel,-210,-851`;
+    const book = await bookWith([file]);
+    await book.reverse(day, "c3x");
+    const stops = await importAsAdvised(book, `${file}|d4x,@09,Bus,-2,-853`);
+    t.deepEqual([stops.length, await book.balance()], [1, -853], stops.join("\n"));
+  }
 });
 
 test.serial("a column of counterparts hides neither a cheque nor a cancelled payment", async (t) => {
@@ -373,4 +470,41 @@ test.serial("an undo of a wide range leaves a payment that was entered by hand",
   const { file } = await book.load(`${ids}|5531,@01,Cheque 7,-200|5532,@15,Baker,-30`, ...bank);
   const { code } = await books("undo", book.name, file, "--entries", "1-100000", ...bank);
   t.deepEqual([code, await book.balance()], [0, -200]);
+});
+
+const undoCommands = (message: string): string[][] =>
+  [...message.matchAll(/books undo .*/g)].map(([command]) => [...command.split(" "), "--timeout", "120"]);
+
+for (const sending of [[], ["--via-gateway"]]) {
+  test.serial(`an undo of overlapping exports prints a command for each import ${sending}`, async (t) => {
+    const book = await openBook();
+    if (sending.length > 0) await must("open", `${book.name}g`, "--currency", "EUR", "--keeper", "client0,gateway");
+    const name = sending.length > 0 ? `${book.name}g` : book.name;
+    const balance = async () => /^Bank,(.*)$/m.exec(await must("balances", name, "-o", "csv"))?.[1];
+    const shared = "|@13,Fuel,-60|@14,Grocer,-31";
+    const older = running.at(`${name}-1.csv`);
+    const newer = running.at(`${name}-2.csv`);
+    writeFileSync(older, textOf(`${plain}|@01,Rent,-700${shared}`));
+    writeFileSync(newer, textOf(`${plain}${shared}|@20,Hotel,-200|@21,Tea,-1`));
+    for (const file of [older, newer]) await must("import", name, file, ...bank, ...sending);
+    const undo = (file: string) => books("undo", name, file, ...bank, ...sending);
+
+    const { code, stderr } = await undo(newer);
+    t.deepEqual([code, await balance()], [2, "-992.00"]);
+    t.regex(stderr, /2 postings from 2025-03-20 to 2025-03-21:\n.*\n {2}2 postings from 2025-03-13 to 2025-03-14:/);
+    const [newest = [], previous = []] = undoCommands(stderr);
+    t.like(await runJunoHere(newest), { code: 0 });
+    t.is(await balance(), "-791.00");
+    const again = await undo(newer);
+    t.deepEqual([again.code, undoCommands(again.stderr)[0], await balance()], [2, previous, "-791.00"]);
+    t.deepEqual([(await undo(older)).code, await balance()], [0, "0.00"]);
+  });
+}
+
+test.serial("the undo of several imports at once leaves a payment that was entered by hand", async (t) => {
+  const book = await bookWith([`${ids}|a1x,@01,Tea,-1`, cheque]);
+  const { file } = await book.load(`${ids}|a1x,@01,Tea,-1|b2x,@01,Cheque 7,-200|c3x,@15,Baker,-30`, ...bank);
+  const { stderr } = await books("undo", book.name, file, ...bank);
+  t.like(await runJunoHere(undoCommands(stderr).at(-1) ?? []), { code: 0 });
+  t.is(await book.balance(), -200);
 });

@@ -46,7 +46,9 @@ test.serial("a second import never doubles a book, and --check says what it woul
     t.regex(stderr, /line 2, column \d .* in the book already, as "01001"/);
   }
   const corrected = await books("import", "twice", payments("01001,2026-01-30,Bank,Rent,805"), "--check");
-  t.regex(corrected.stderr, /other contents .* reverse it and import this file again\n/);
+  t.regex(corrected.stderr, /other contents .* another reference; .* reverse it and import this file again\n/);
+  const foreign = await books("import", "twice", payments("01001,2026-02-02,Bank,Tea,4"));
+  t.regex(foreign.stderr, /other contents .* add --prefix; .* reverse it and import this file again\n/);
   const nextYear = payments("01001,2027-01-29,Bank,Rent,870", "01002,2027-01-30,Bank,Tea,5");
   const checked = await books("import", "twice", nextYear, "--check");
   t.regex(
@@ -130,13 +132,13 @@ test.serial("an import is undone, also in two runs, and the corrected file then 
   await must("import", "undo", payments(old));
   const wrong = payments(old, income, expense);
   const { stderr } = await books("import", "undo", wrong);
-  t.regex(stderr, /Without --entries, it also undoes/);
+  t.regex(stderr, /leave out --entries and --postings to get its command/);
   const entries = /--entries \S+/.exec(stderr)?.[0].split(" ") ?? [];
   t.regex(
     await must("undo", "undo", wrong, ...entries, "--check"),
     /Cash .* 11.00 +-10.00 +1.00\n.* 2 to reverse, .* 1 left alone/s,
   );
-  t.regex((await books("undo", "undo", wrong, "--day", "2026-01-02")).stderr, /line 4.* cannot be earlier/);
+  t.regex((await books("undo", "undo", wrong, ...entries, "--day", "2026-01-02")).stderr, /line 4.* cannot be earlier/);
   // The state after an interruption: only the last posting is reversed.
   await must("undo", "undo", payments(expense));
   t.regex(await must("undo", "undo", wrong, ...entries), /1 reversed, 1 reversed before/);
@@ -151,8 +153,9 @@ test.serial("an import is undone, also in two runs, and the corrected file then 
   );
   t.is(await balanceOf("undo", "Cash"), "47.00");
   await must("close", "undo", "2026-01-31");
-  t.regex((await books("undo", "undo", right)).stderr, /closed up to 2026-01-31; .* --day/);
-  t.regex(await must("undo", "undo", right, "--day", "2026-02-01"), /: 3 reversed/);
+  const whole = /has made them: .* (--entries) (\S+)/.exec((await books("undo", "undo", right)).stderr)?.slice(1) ?? [];
+  t.regex((await books("undo", "undo", right, ...whole)).stderr, /closed up to 2026-01-31; .* --day/);
+  t.regex(await must("undo", "undo", right, ...whole, "--day", "2026-02-01"), /: 3 reversed/);
   t.is(await balanceOf("undo", "Cash"), "0.00");
 });
 

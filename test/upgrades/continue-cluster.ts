@@ -24,6 +24,13 @@ export async function continueCluster(t: ExecutionContext, dir: string): Promise
   }
   t.regex(await statement(), /Closing balance.*,915\.05$/m);
 
+  // The earlier version's log shows which postings its import has made.
+  const flags = [join(dir, "Bank.csv"), "--account", "Bank", "--counterpart", "Unsorted", "--timeout", "0"];
+  t.regex(
+    await junoIn(dir, t, 2, "books", "undo", "trade", ...flags),
+    /1 posting from 2026-03-13 .*\n.*\n {2}3 postings from 2026-03-10 to 2026-03-11:\n.* --postings 3 /,
+  );
+
   // The row has the factors 3 and 20, and applies its functions in the order of their bytes.
   for (const factor of [3, 2]) await juno("contract", "call", "steps", `add(0, "a", ${factor}, [1, 2])`);
   t.regex(await juno("contract", "call", "steps", "run(0, 1)"), /^282\b/);
