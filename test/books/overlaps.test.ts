@@ -1,7 +1,11 @@
 /** A bank's export is imported rightly or not at all. If it stops, its advice leads to the true balance under either reading. */
 import { writeFileSync } from "node:fs";
 import test from "ava";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { openResults } from "../../gateway/replica/results.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { type BankBook, bank, bookOpener, textOf } from "./bank-book.ts";
 import { importAsAdvised, type Knowledge, withoutMarks } from "./follow-advice.ts";
 import { startBooks } from "./running-books.ts";
@@ -507,4 +511,21 @@ test.serial("the undo of several imports at once leaves a payment that was enter
   const { stderr } = await books("undo", book.name, file, ...bank);
   t.like(await runJunoHere(undoCommands(stderr).at(-1) ?? []), { code: 0 });
   t.is(await book.balance(), -200);
+});
+
+test.serial("an undo stops if the gateway has pruned the entries that show its import", async (t) => {
+  const book = await openBook();
+  const { file, printed = [] } = await book.load(`${ids}|${settled}`, ...bank);
+  const checkpoint = await running.checkpointPast(Number(/--entries \d+-(\d+)/.exec(printed.join(" "))?.[1]));
+  await running.pruneNode();
+  await running.restart(() => {
+    const { clusterId } = accepted(readGenesisFile(running.at("genesis.json")));
+    const results = openResults(running.at("gateway/results.sqlite"), clusterId);
+    while (results.prune(checkpoint as LogIndex));
+    results.close();
+  });
+  const { code, stderr } = await books("undo", book.name, file, ...bank);
+  t.is(code, 2);
+  t.regex(stderr, /lacks the entries that show which import/);
+  t.regex((await runJunoHere(undoCommands(stderr)[0] ?? [])).stdout, /2 reversed/);
 });
