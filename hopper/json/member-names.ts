@@ -51,10 +51,11 @@ function bearersOf(members: readonly NamedMember[], name: string): readonly Bear
   const alone = named.map((member) => [member]);
   // A deal has fixed what the names of its parties mean.
   if (named.some(({ role }) => role === "party")) return alone;
-  const clientsCalled = (part: string): readonly NamedMember[] =>
-    members.filter((member) => member.role.endsWith("client") && member.name === `${name}-${part}`);
-  const gateways = clientsCalled("gateway");
-  return [...alone, ...clientsCalled("client").flatMap((client) => gateways.map((gateway) => [client, gateway]))];
+  const clientsCalled = (wanted: string): readonly NamedMember[] =>
+    members.filter((member) => member.name === wanted && member.role.endsWith("client"));
+  const gateways = clientsCalled(`${name}-gateway`);
+  const pairs = clientsCalled(`${name}-client`).flatMap((client) => gateways.map((gateway) => [client, gateway]));
+  return [...alone, ...pairs];
 }
 
 /** The members for which a name stands. It has a meaning only while its first bearer is whole, and nobody else has had it. */

@@ -76,7 +76,7 @@ given(
   "mv admin0 admin1 juno-data",
   "mv juno-data/client0-key.card .",
 );
-example("juno keys rotate client0-key.card", /keys reclaim client0/);
+example("juno keys rotate client0-key.card", /client0 now signs for its former keys/);
 given("that the client uses its new key", "juno keys rotate client0 --stolen");
 example("juno keys reclaim client0", /speaks for role.*thief/);
 example("juno keys revoke client0", /no policy of its retired keys is left/, { effect: "juno keys revoke client0" });
