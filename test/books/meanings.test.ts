@@ -262,6 +262,11 @@ const doubtful: Readonly<
     { moneyIn: "T,R" },
     5,
   ],
+  "a total below the sides": [
+    "date,amount,side\n@,9,C\n@,7,D\nTotal,16,",
+    { ...bank, moneyIn: "credit" },
+    /^line 4, column 1 .* "Total" is not a day/,
+  ],
   "sides in the memo": [
     "date,amount,details\n@,9,DEBIT\n@,7,CREDIT",
     { ...bank, moneyIn: "negative" },
@@ -276,6 +281,13 @@ const doubtful: Readonly<
   ],
   "a misspelt --money-in": ["date,amount\n@,9", { ...bank, moneyIn: "negativ" }, /without a column of sides/],
   "a value for both directions": ["date,amount,side\n@,9,T", { ...bank, moneyIn: "T", moneyOut: "t" }, /both have "t"/],
+  "identifiers that are too long": [
+    `date,amount,id\n@,-5,${"x".repeat(201)}`,
+    bank,
+    /^line 2, column 3 .* add --derive-references\n.* --derive-references$/s,
+    { deriveReferences: true },
+    -5,
+  ],
   "a bank's joined exports": [
     "date,amount\n@,-5\ndate,amount\n@,-5",
     bank,

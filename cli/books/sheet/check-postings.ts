@@ -189,7 +189,11 @@ function entryOf(checking: Checking, read: readonly ReadRow[]): Entry {
     throw new Wrong(row, "date", "the date is empty; fill it in, or delete the row if it has totals");
   const ref = referenceOf(checking, head, dated.day);
   const flaw = flawOfName(ref);
-  if (flaw !== undefined) throw new Wrong(row, "reference", `the reference ${quoted(ref)} ${flaw}`);
+  if (flaw !== undefined) {
+    const canDerive = row.cells.account === undefined && row.cells.reference !== undefined;
+    const text = `the reference ${quoted(ref)} ${flaw}${canDerive ? ", or add --derive-references" : ""}`;
+    throw new Wrong(row, "reference", text, canDerive ? { deriveReferences: true } : undefined);
+  }
   const legs = read.flatMap((one) => one.legs);
   if (legs.length === 1)
     throw new Wrong(

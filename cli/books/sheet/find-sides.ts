@@ -56,7 +56,8 @@ export function emptySigns(sheet: Sheet): Signs {
 export function observeSigns({ columns, options, style }: Sheet, signs: Signs, { line, cells }: Row): number {
   const cellIn = (column: Column | undefined): string => (column && plainText(cells[column.position] ?? "")) ?? "";
   const amount = cellIn(columns.amount);
-  if (options.account === undefined || amount === "") return 0;
+  // A row without a date has totals or remarks, and gets its own mistake.
+  if (options.account === undefined || amount === "" || !/\d/.test(cellIn(columns.date))) return 0;
   const form = formOf(amount, style);
   signs.forms.add(form);
   addValue(signs.sides, cellIn(columns.side), line);
