@@ -7,7 +7,7 @@ import { currencyOf, readDecimal } from "../../cli/books/sheet/amounts.ts";
 import { readDay } from "../../cli/books/sheet/dates.ts";
 import type { FileOptions } from "../../cli/books/sheet/options.ts";
 import { appendRefused, createRefusedFile } from "../../cli/books/sheet/refused-file.ts";
-import { csvOf, escapeText } from "../../gateway/csv.ts";
+import { csvOf, escapeText, unescapeText } from "../../gateway/csv.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import fc from "../properties.ts";
@@ -311,6 +311,15 @@ test("whatever a country's notation, a file is read exactly or called ambiguous,
 
 test("no exported cell has a zero byte, behind which a spreadsheet would find a formula", (t) => {
   t.is(csvOf([["\0=70+7", escapeText("\0\0@a"), "=1\0"]], false), "␀=70+7,␀␀@a,'=1␀\n");
+});
+
+test("a spreadsheet that expects semicolons finds no formula either", async (t) => {
+  const texts = fc.string({ unit: fc.constantFrom(...";=+-@'\"\t\r\n\0a,") });
+  const holds = fc.property(texts, (text) => {
+    for (const written of [text, escapeText(text)]) t.notRegex(csvOf([["a", written]], false), /[;\t\r\n]"*[=+\-@]/);
+    t.is(unescapeText(escapeText(text)), text);
+  });
+  await fc.assert(holds, seededRuns(500));
 });
 
 test("a file of refused postings runs no formula, and is read back exactly", async (t) => {

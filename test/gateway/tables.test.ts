@@ -146,7 +146,7 @@ test.serial("CSV keeps texts from running as formulas, and numbers as they are",
     "--gateway",
     running.url,
   ]);
-  const lines = ["'=1+1", "'-2", "'@a", "␀=70+7", '"José;=1\r\n"""'].map(
+  const lines = ["'=1+1", "'-2", "'@a", "␀=70+7", `"José;'=1\r\n"""`].map(
     (memo, n) => `csv,${n},${memo},-5,2027-01-31T12:00:00.000Z\n`,
   );
   t.is(stdout, `book,n,memo,amount,due\n${lines.join("")}`);
