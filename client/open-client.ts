@@ -11,8 +11,9 @@ import { idleCheckMs } from "../config/links.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { configurationOf } from "../wire/configuration.ts";
-import type { Checked, Configuration } from "../wire/types.ts";
+import type { Checked, ClientId, Configuration, NodeId } from "../wire/types.ts";
 import { connect, type JunoClient, scaledLimits } from "./client.ts";
+import { withRemovedNames } from "./with-removed-names.ts";
 
 /** Which client to act as: the one of `config`, or the one with the id `client` in the cluster's folder `dir`, by default the first. */
 export type WhichClient = { readonly config?: string; readonly dir: string; readonly client?: number };
@@ -58,6 +59,14 @@ async function connectAs(
   const known = configurationIn(dirname(config.client.key));
   const { id, name, trust, timeoutScale = 1 } = config.client;
   try {
+    const stored = newestKnown(config.client, clusterId);
+    const asking = {
+      cluster: clusterId,
+      signer: { client: id as ClientId, key: identity.value },
+      urls: new Map(config.nodes.map((node) => [node.id as NodeId, node.url])),
+      timeoutScale,
+      ...(tls === undefined ? {} : { tls: tls.value }),
+    };
     const client = await connect({
       limits: { ...scaledLimits(timeoutScale), ...(checksIdleLinks && { idleCheckMs: timeoutScale * idleCheckMs }) },
       genesis,
@@ -66,7 +75,7 @@ async function connectAs(
       urls: config.nodes,
       ...(trust === undefined ? {} : { trust }),
       configuration: {
-        newest: newestKnown(config.client, clusterId),
+        newest: stored && (await withRemovedNames(stored, { genesis, file: known }, asking)),
         onChange: (newest) => writeKnownConfiguration(known, clusterId, newest),
       },
       ...(tls === undefined ? {} : { tls: tls.value }),

@@ -3,6 +3,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { NamedMember } from "../hopper/json/member-names.ts";
+import { compareRetired } from "../wire/configuration.ts";
 import type { Configuration, Member } from "../wire/types.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { membersOf } from "./members.ts";
@@ -55,7 +56,7 @@ function listOf({ validators, standbys, clients, admins, retired }: Configuratio
 
 function listed(role: ListedMember["role"], member: Member, old: Configuration["retired"]): ListedMember {
   const { id, name, publicKey } = member;
-  const replaced = old.toSorted((a, b) => a.lastIndex - b.lastIndex).map((one) => one.publicKey);
+  const replaced = old.toSorted(compareRetired).map((one) => one.publicKey);
   const key = principalOfKey(publicKey);
   const lasting = old.find(({ isPrincipal }) => isPrincipal);
   const principal = lasting === undefined ? key : principalOfKey(lasting.publicKey);

@@ -82,6 +82,13 @@ export function standbyClientOf(node: NodeId): ClientId {
   return (standbyClientsFrom + node) as ClientId;
 }
 
+type RetiredKey = Configuration["retired"][number];
+
+/** Sorts the keys of one member in the order in which it had them. */
+export function compareRetired(a: RetiredKey, b: RetiredKey): number {
+  return a.lastIndex - b.lastIndex || (a.lostIndex ?? 0) - (b.lostIndex ?? 0);
+}
+
 /** The ids of nodes that were members before. */
 export function removedNodes({ validators, standbys, retired }: Configuration): ReadonlySet<number> {
   const present = new Set([...validators, ...standbys].map(({ id }) => id));

@@ -19,6 +19,7 @@ export type ListedOrigin = {
     readonly isPrincipal?: boolean;
     readonly name?: string;
     readonly isReclaimed?: boolean;
+    readonly lostIndex?: number;
   }[];
 };
 

@@ -41,7 +41,7 @@ export function holderOf({ clients, admins, retired }: Configuration, role: stri
   return { argument, client, isAdmin, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
 }
 
-/** `given` is a member's name, or a retired key: its principal, that hash alone, or its public key in hex. */
+/** `given` is the name of a present or removed member, or a retired key: its principal, that hash alone, or its public key in hex. */
 export function findHolder(configuration: Configuration, given: string): Checked<KeyHolder> {
   const { clients, admins, retired } = configuration;
   const member = [...clients, ...admins].find(({ name }) => name === given);
@@ -49,7 +49,8 @@ export function findHolder(configuration: Configuration, given: string): Checked
     return { ok: true, value: holderOf(configuration, clients.includes(member) ? "client" : "admin", member.id) };
   const hex = given.replace(/^key\("(.*)"\)$/, "$1").toLowerCase();
   const key = retired.find(
-    ({ role, publicKey }) => role !== "node" && [publicKey, sha256(publicKey)].some((one) => bytesToHex(one) === hex),
+    ({ role, name, publicKey }) =>
+      role !== "node" && (name === given || [publicKey, sha256(publicKey)].some((one) => bytesToHex(one) === hex)),
   );
   if (key !== undefined) return { ok: true, value: holderOf(configuration, key.role, key.id) };
   return { ok: false, reason: `no client or admin is called "${given}", and none had such a key` };

@@ -66,7 +66,10 @@ export async function reclaimStolen(context: Context, flags: RoleFlags, holder: 
   const { exitCode, stderr } = context.process;
   if (!exitCode)
     stderr.write(`The new key of ${name} now signs for its former keys, and their policies are replaced\n`);
-  else if (exitCode === exitCodes.pending) stderr.write(`${untilReclaimed(name)}\n`);
+  else if (exitCode === exitCodes.pending)
+    stderr.write(
+      `${untilReclaimed(name)}. An admin sees the new key by name after: ${commandLine("member", "list")}\n`,
+    );
   else failUnreclaimed(context, name);
 }
 

@@ -79,7 +79,11 @@ export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string]
 
 export const revokeCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
   loader: async () => (await import("./reclaim.ts")).keysRevoke,
-  parameters: { flags, aliases, positional: oneArgument("The client or admin, or a key of a removed one", "name|key") },
+  parameters: {
+    flags,
+    aliases,
+    positional: oneArgument("The client or admin, also a removed one, or one of its former keys", "name|key"),
+  },
   docs: {
     brief: "End the policies and roles that a member's former keys have granted",
     customUsage: [{ input: "client0", brief: "after keys reclaim has listed them" }],

@@ -242,7 +242,7 @@ function keysInForce({ layout, configuration }: Recovered): string[] {
   const [here, needed] = [admins.filter(isHere).length, thresholdOf(configuration)];
   const lack = `${here} of the ${needed} admins' keys that a change needs are here; if the others are lost, recover with --admins`;
   return [
-    "keys in force; if one was revoked after the log's end, recover with --without NAME:",
+    "keys in force; if one was revoked after the log's end, recover with --without NAME, or keep its name with keys rotate NAME --stolen:",
     ...admins.map((one) => line("admin", one)),
     ...clients.map((one) => line("client", one)),
     ...(admins.length > 0 && here < needed ? [lack] : []),

@@ -93,7 +93,7 @@ function listed({ id, name, publicKey }: Member): ListedMember {
 }
 
 function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): ListedOrigin {
-  const keys = retired.map(({ role, id, publicKey, lastIndex, isPrincipal, name, isReclaimed }) => ({
+  const keys = retired.map(({ role, id, publicKey, lastIndex, isPrincipal, name, isReclaimed, lostIndex }) => ({
     role,
     id,
     publicKey: toHex(publicKey),
@@ -101,6 +101,7 @@ function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): L
     ...(isPrincipal && { isPrincipal }),
     ...(name !== undefined && { name }),
     ...(isReclaimed && { isReclaimed }),
+    ...(lostIndex !== undefined && { lostIndex }),
   }));
   return { cluster: toHex(cluster), index, hash: toHex(hash), root: toHex(root), rules, retired: keys };
 }
@@ -155,6 +156,7 @@ const optionalRetiredFields = {
   isPrincipal: mark,
   name: { schema: { type: "string" }, expects: "a text" },
   isReclaimed: mark,
+  lostIndex: positive,
 } as const;
 const memberFields = { id, name, publicKey: digest };
 

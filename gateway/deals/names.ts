@@ -50,13 +50,15 @@ export async function namesForInput(
   return { names: present, doubt, flaw };
 }
 
-/** As in public calls. A card adds its name only if no member has it. */
+/** As in public calls. A card adds its name unless its party has that name as a member. If another member has it, the name is refused. */
 function membersFirst(members: readonly NamedMember[], cards: readonly Party[]): readonly NamedMember[] {
   const all = [...members];
   for (const card of cards) {
     const names = [card.name, `${card.name}-gateway`];
-    if (all.some(({ name }) => names.includes(name))) continue;
-    all.push(...names.map((name) => ({ role: "party", name, principal: card.principal, former: [] })));
+    const isParty = ({ name, principal, former }: NamedMember): boolean =>
+      [...names, `${card.name}-client`].includes(name) && [principal, ...former].includes(card.principal);
+    if (all.some(isParty)) continue;
+    all.push(...names.map((name) => ({ role: "card", name, principal: card.principal, former: [] })));
   }
   return all;
 }

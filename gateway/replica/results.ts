@@ -12,7 +12,8 @@ import { type CommandReader, createCommandReader } from "../../wire/command-read
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { encodeConfiguration, type InForce } from "../../wire/configuration.ts";
 import { digestAt, type Segment } from "../../wire/entries.ts";
-import type { Digest, LogIndex } from "../../wire/types.ts";
+import { withNamesFrom } from "../../wire/removed-names.ts";
+import type { Configuration, Digest, LogIndex } from "../../wire/types.ts";
 import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf, packBody } from "./chunk.ts";
 import type { History } from "./history/history.ts";
@@ -285,11 +286,17 @@ function addConfiguration(db: Database, { configuration, origin: { index, term, 
 function configurationReader(db: Database): Results["configurationAfter"] {
   const newest = db.prepare("SELECT max(origin) AS origin FROM configuration WHERE origin <= ?");
   const select = db.prepare("SELECT * FROM configuration WHERE origin = ?");
+  const read = (origin: number | undefined): InForce | undefined =>
+    origin === undefined ? undefined : inForceOf(checked("configuration", select.get(origin)));
+  const originAt = (index: number): number | undefined => integerOf(newest.get(index)?.origin);
+  const before = ({ lastIndex }: { readonly lastIndex: number }): Configuration | undefined =>
+    read(originAt(lastIndex - 1))?.configuration;
   let last: InForce | undefined;
   return (index) => {
-    const origin = integerOf(newest.get(index)?.origin);
-    if (origin !== last?.origin.index)
-      last = origin === undefined ? undefined : inForceOf(checked("configuration", select.get(origin)));
+    const origin = originAt(index);
+    if (origin === last?.origin.index) return last;
+    const stored = read(origin);
+    last = stored && { ...stored, configuration: withNamesFrom(stored.configuration, before) };
     return last;
   };
 }

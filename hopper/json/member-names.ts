@@ -49,7 +49,7 @@ function isNode({ role }: NamedMember): boolean {
 function bearersOf(members: readonly NamedMember[], name: string): readonly Bearer[] {
   const named = members.filter((member) => member.name === name && !isNode(member));
   const alone = named.map((member) => [member]);
-  // A deal has fixed what the names of its parties mean.
+  // In deals that version 0.4 has stored, a party's name comes first.
   if (named.some(({ role }) => role === "party")) return alone;
   const clientsCalled = (wanted: string): readonly NamedMember[] =>
     members.filter((member) => member.name === wanted && member.role.endsWith("client"));

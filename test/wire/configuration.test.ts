@@ -130,6 +130,7 @@ test("a cluster grows from 1 to 4 validators in one step, and one node replaces 
     isPrincipal: undefined,
     name: undefined,
     isReclaimed: undefined,
+    lostIndex: undefined,
   }));
   t.deepEqual(decodeConfiguration(encodeConfiguration(replaced)), { ...replaced, retired });
 });

@@ -435,7 +435,11 @@ export interface Retired {
     | string
     | undefined;
   /** true or absent: the recovery that made this genesis has reset its policy */
-  readonly isReclaimed?: boolean | undefined;
+  readonly isReclaimed?:
+    | boolean
+    | undefined;
+  /** where it was retired in entries that a recovery has lost; it orders keys of equal last_index */
+  readonly lostIndex?: number | undefined;
 }
 
 /** The payload of a command that changes the configuration. Its signer approves it. */
@@ -3800,6 +3804,7 @@ function createBaseRetired(): Retired {
     isPrincipal: undefined,
     name: undefined,
     isReclaimed: undefined,
+    lostIndex: undefined,
   };
 }
 
@@ -3825,6 +3830,9 @@ export const Retired: MessageFns<Retired> = {
     }
     if (message.isReclaimed !== undefined) {
       writer.uint32(56).bool(message.isReclaimed);
+    }
+    if (message.lostIndex !== undefined) {
+      writer.uint32(64).uint64(message.lostIndex);
     }
     return writer;
   },
@@ -3896,6 +3904,14 @@ export const Retired: MessageFns<Retired> = {
             }
 
             message.isReclaimed = reader.bool();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.lostIndex = longToNumber(reader.uint64());
             continue;
           }
         }

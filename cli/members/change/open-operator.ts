@@ -9,6 +9,7 @@ import {
   type Signer,
   type Survey,
 } from "../../../client/operator.ts";
+import { withRemovedNames } from "../../../client/with-removed-names.ts";
 import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
 import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
 import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
@@ -34,7 +35,6 @@ import { type Checked, type ClientId, type Configuration, type NodeId, sameBytes
 import type { Context } from "../../context.ts";
 import { openSigner } from "../../open-key.ts";
 import type { Approver } from "./change-file.ts";
-import { withRemovedNames } from "./removed-names.ts";
 import { type Kind, membersOf } from "./steps.ts";
 
 export type OperatorFlags = { readonly dir: string; readonly signer?: string };
@@ -93,9 +93,9 @@ export async function withOperator<T>(
       // A program that cannot sign is reported here, and not inside of a connection.
       signWith(signer.key, Buffer.from("juno/signer-check"));
       const options = operatorOptions(folders.value, signer, addresses, tls.value);
-      known = await withRemovedNames(folders.value, known, options, timeoutScale * surveyMs);
-      const onChange = (newest: InForce): void =>
-        writeKnownConfiguration(configurationIn(folders.value.dir), clusterId, newest);
+      const file = configurationIn(folders.value.dir);
+      known = await withRemovedNames(known, { genesis, file }, options);
+      const onChange = (newest: InForce): void => writeKnownConfiguration(file, clusterId, newest);
       const operator = connectOperator({ ...options, inForce: known, onChange });
       try {
         const survey = await operator.survey(timeoutScale * (flags.needsAllNodes ? allNodesMs : surveyMs));

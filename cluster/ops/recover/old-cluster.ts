@@ -33,11 +33,15 @@ export type OldCluster = {
   readonly nodeConfigs: readonly NodeConfig[];
   readonly tlsPaths: readonly TlsPaths[];
   /** The newest configuration that the operator's commands have stored next to the genesis. */
-  readonly known: Configuration | undefined;
+  readonly known: StoredMembers | undefined;
+  /** Those in the folders of the members. */
+  readonly knownToMembers: readonly StoredMembers[];
   readonly gateway: OldGateway | undefined;
   /** Why members' files next to the genesis do not carry over. */
   readonly flaws: readonly string[];
 };
+
+export type StoredMembers = { readonly file: string; readonly configuration: Configuration };
 
 /** With the id of its client. */
 export type OldGateway = { readonly config: GatewayConfig; readonly client: number };
@@ -81,6 +85,7 @@ export function findOldCluster(
         nodeConfigs: [],
         tlsPaths: [],
         known: undefined,
+        knownToMembers: [],
         gateway: undefined,
         flaws: [
           "a backup has no keys or settings: to carry over the members' folders, recover again with --genesis and the genesis.json next to them",
@@ -92,9 +97,19 @@ export function findOldCluster(
   const founding = readGenesisFile(file);
   if (!founding.ok) return founding;
   const { genesis, clusterId } = founding.value;
-  const known = readKnownConfiguration(configurationIn(dirname(file)), clusterId)?.configuration;
+  const storedIn = (folder: string): StoredMembers | undefined => {
+    const inForce = readKnownConfiguration(configurationIn(folder), clusterId);
+    return inForce && { file: configurationIn(folder), configuration: inForce.configuration };
+  };
+  const known = storedIn(dirname(file));
+  const knownToMembers = configsIn(dirname(file))
+    .map((config) => storedIn(dirname(config.file)))
+    .filter((stored) => stored !== undefined);
   const survivors = found.flatMap(({ config }) => config ?? []);
-  return { ok: true, value: { ...sources, genesis, known, ...membersIn(dirname(file), survivors, env) } };
+  return {
+    ok: true,
+    value: { ...sources, genesis, known, knownToMembers, ...membersIn(dirname(file), survivors, env) },
+  };
 }
 
 /** Its `archiveFolder` may also have those of other clusters. */
@@ -144,7 +159,7 @@ function membersIn(
   dir: string,
   survivors: readonly NodeConfig[],
   env: Environment,
-): Omit<OldCluster, "ledgers" | "archives" | "replicas" | "genesis" | "known"> {
+): Omit<OldCluster, "ledgers" | "archives" | "replicas" | "genesis" | "known" | "knownToMembers"> {
   const flaws: string[] = [];
   const usable = <T>(read: Checked<T>): T[] => {
     if (!read.ok) flaws.push(read.reason);

@@ -4,10 +4,12 @@
  * such key, so that an audit computes the same state.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { commandLine } from "../../../config/juno-command.ts";
 import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { type Bytes, type Data, principal } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { KeyChange } from "../../../state-machine/change-members.ts";
+import { compareRetired } from "../../../wire/configuration.ts";
 import type { Configuration, Member } from "../../../wire/types.ts";
 
 type Retired = Configuration["retired"][number];
@@ -22,31 +24,51 @@ export type OldState = {
   readonly mayLackCommands: boolean;
 };
 
-/** The successor's retired keys with their marks, and a line for each policy that is replaced. */
+/** The successor's retired keys with their marks, and a line for each policy by which someone else signs for one of them. */
 export function markReclaimed(
   successor: Successor,
   old: OldState,
 ): { readonly retired: readonly Retired[]; readonly warnings: readonly string[] } {
   const warnings: string[] = [];
   const retired = successor.retired.map((key): Retired => {
-    if (key.role === "node" || !needsReclaim(successor, old, key)) return { ...key, isReclaimed: undefined };
-    if (old.policyOf(hashOf(key)) !== undefined) warnings.push(replacedText(successor, key));
-    return { ...key, isReclaimed: true };
+    const policy = key.role === "node" ? "own" : policyKindOf(successor, old, key);
+    const isReclaimed = policy !== "own" && needsReclaim(successor, old, key, policy);
+    if (policy === "foreign" && isReclaimed) warnings.push(replacedText(successor, key));
+    else if (policy === "foreign" && old.mayLackCommands) warnings.push(keptText(successor, key));
+    return { ...key, isReclaimed: isReclaimed || undefined };
   });
   return { retired, warnings };
 }
 
-function needsReclaim(successor: Successor, { inLog, policyOf, mayLackCommands }: OldState, key: Retired): boolean {
-  const member = memberOf(successor, key);
-  const former = successor.retired.filter(({ role, id }) => role === key.role && id === key.id);
+/** A key's own policy is another key of its member. */
+type PolicyKind = "none" | "own" | "foreign";
+
+function policyKindOf(successor: Successor, { policyOf }: OldState, key: Retired): PolicyKind {
   const policy = policyOf(hashOf(key));
-  if (policy === undefined) return member !== undefined && mayLackCommands;
-  const own = [...former, ...(member === undefined ? [] : [member])].map(hashOf);
-  if (policy[0] === principal.key && own.includes((policy[1] as Bytes).bytes)) return false;
-  if (member === undefined) return memberOf(inLog, key) !== undefined;
+  if (policy === undefined) return "none";
+  const member = memberOf(successor, key);
+  const own = [...formerKeysOf(successor, key), ...(member === undefined ? [] : [member])].map(hashOf);
+  return policy[0] === principal.key && own.includes((policy[1] as Bytes).bytes) ? "own" : "foreign";
+}
+
+function needsReclaim(successor: Successor, old: OldState, key: Retired, policy: PolicyKind): boolean {
+  if (memberOf(successor, key) === undefined) return policy === "foreign" && memberOf(old.inLog, key) !== undefined;
   // An ordinary rotation keeps the owner's policy, such as a quorum. Keys from before the member's principal may have been stolen.
-  const lasting = former.find(({ isPrincipal }) => isPrincipal);
-  return mayLackCommands && key !== lasting && key.lastIndex <= (lasting?.lastIndex ?? Number.POSITIVE_INFINITY);
+  const lasting = formerKeysOf(successor, key).find(({ isPrincipal }) => isPrincipal);
+  const mayBeStolen = lasting === undefined || compareRetired(key, lasting) < 0;
+  return old.mayLackCommands && (policy === "none" || mayBeStolen);
+}
+
+function formerKeysOf({ retired }: Successor, key: Retired): readonly Retired[] {
+  return retired.filter(({ role, id }) => role === key.role && id === key.id);
+}
+
+function keptText(successor: Successor, key: Retired): string {
+  const hash = bytesToHex(sha256(key.publicKey));
+  const member = memberOf(successor, key);
+  const next = member === undefined ? commandLine("keys", "revoke", hash) : commandLine("keys", "reclaim", member.name);
+  const whose = member === undefined ? `a removed ${key.role}` : member.name;
+  return `key("${hash}") of ${whose} keeps a policy. If the admins have ended that after the log's end, end it again: ${next}`;
 }
 
 function replacedText(successor: Successor, key: Retired): string {

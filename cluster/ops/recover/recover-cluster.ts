@@ -35,6 +35,7 @@ import { type InitOptions, spansMachines } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
 import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
 import { type ContinuedState, continueState, noStateText } from "./continue-state.ts";
+import { newestMembers } from "./newest-members.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { copiesOn, openOldSources } from "./old-sources.ts";
 import { markReclaimed } from "./reclaimed-keys.ts";
@@ -168,15 +169,6 @@ async function found(
   if (!layout.ok) return layout;
   const { senders } = state;
   return { ok: true, value: { layout: layout.value, configuration, index, ...facts, validators, needed, senders } };
-}
-
-/** An old backup lists keys that have been revoked since. */
-function newestMembers({ known, onWarning }: RecoverOptions, inLog: Configuration): Configuration {
-  if (known === undefined || known.index <= inLog.index) return inLog;
-  onWarning(`the log ends before change #${known.index}: keys and read-only mode are taken from configuration.json`);
-  if (known.rules > inLog.rules)
-    onWarning(`the log ends under rules ${inLog.rules}: run ${juno} rules ${known.rules} again`);
-  return known;
 }
 
 type Plan = {

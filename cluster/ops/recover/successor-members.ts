@@ -32,7 +32,10 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
     throw new Error(`--without: no client or admin is called "${unknown}"; the names are ${names.join(", ")}`);
   const stays = ({ name }: Member): boolean => !without.includes(name);
   const keys: KeyPair[] = [];
-  const create = (id: number, name: string): Member => {
+  const taken = new Set([...names, ...old.retired.map(({ name }) => name)]);
+  const create = (id: number, usual: string): Member => {
+    let name = usual;
+    for (let i = 2; taken.has(name); i++) name = `${usual}-${i}`;
     const pair = generateKeyPair();
     keys.push(pair);
     return { id, name, publicKey: pair.publicKey };
@@ -54,13 +57,20 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
       .filter((one) => !staying.has(one))
       .map(({ id, name, publicKey }) => ({ role, id, publicKey, lastIndex: index, ...(role !== "node" && { name }) }));
   const retired = [
-    ...old.retired.map((one) => (one.lastIndex > index ? { ...one, lastIndex: index } : one)),
+    ...old.retired.map((key) => endingAt(index, key)),
     ...retire("node", [...old.validators, ...old.standbys]),
     ...retire("client", old.clients),
     ...retire("admin", old.admins),
   ].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
   const { warnings, ...named } = withFolderNames(validators, { clients, admins }, retired);
   return { members: { validators, ...named, ...(threshold === 0 ? {} : { threshold }) }, retired, keys, warnings };
+}
+
+type Retired = Configuration["retired"][number];
+
+function endingAt(index: LogIndex, key: Retired): Retired {
+  if (key.lastIndex <= index) return key;
+  return { ...key, lastIndex: index, ...(key.role !== "node" && { lostIndex: key.lastIndex }) };
 }
 
 type Others = Pick<Genesis, "clients" | "admins">;
