@@ -52,12 +52,15 @@ test("a successor renames members that could not have a folder of their own", (t
   const clients = named("My Shop", "node0", "ada", "gateway", "client0", "till");
   const old = { ...configurationOf(genesis), clients, admins: named("ada") };
   const { members, warnings } = successorMembers(old, 1 as LogIndex, { nodes: 1 });
-  const names = ["client0-2", "client1", "client2", "client3", "client0", "till"];
+  const names = ["client0-2", "node0", "client2", "client3", "client0", "till"];
   t.deepEqual(
     members.clients,
     clients.map((one, i) => ({ ...one, name: names[i] })),
   );
-  t.deepEqual([members.admins, warnings.length], [old.admins, 4]);
+  t.deepEqual([members.admins, warnings.length], [old.admins, 3]);
+  t.like(members.validators, [{ name: "node0-2" }]);
+  const withAdmin = successorMembers({ ...old, clients: named("admin1") }, 1 as LogIndex, { nodes: 1, admins: 1 });
+  t.like(withAdmin.members, { clients: [{ name: "admin1" }], admins: [{ name: "admin1-2" }] });
 });
 
 test.serial("a damaged file of a member that joined later is named", async (t) => {

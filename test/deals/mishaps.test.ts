@@ -109,6 +109,17 @@ test.serial("a partner gets no comment, and an imported module pays", async (t) 
   t.notRegex(stdout, /all parties/);
 });
 
+test.serial("a new member does not take the name of a party", async (t) => {
+  const party = await east.must("deal", "query", id, "@north-gateway");
+  t.is(await east.must("deal", "query", id, "@north"), party);
+  t.like(await inCluster("client", "add", "north"), { code: 0 });
+  const refusal = await eventually(
+    "the refusal",
+    async () => (await east.juno("deal", "query", id, "@north")).stderr || undefined,
+  );
+  t.regex(refusal, /several meanings; write key.* for the client north, or key.* for the card north/);
+});
+
 test.serial("a party runs and discloses its own copy of a contract, whatever sources the opening has", async (t) => {
   const [allowed] = openDealFolder(pathOf("cluster/client1/deals"), t.fail).contracts();
   const { file = "", modules = [] } = allowed ?? {};

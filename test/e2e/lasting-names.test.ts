@@ -6,9 +6,12 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import test, { type ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { openResults } from "../../gateway/replica/results.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { membersOf, withConfiguration } from "../../sdk/members.ts";
-import { decodeConfiguration, encodeConfiguration } from "../../wire/configuration.ts";
+import { configurationOf, decodeConfiguration, encodeConfiguration } from "../../wire/configuration.ts";
+import type { Digest, Point } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
@@ -101,7 +104,19 @@ test.serial("an organisation's name is refused once a client of it is gone, and 
   const configuration = decodeConfiguration(hexToBytes(stored.configuration));
   const retired = configuration.retired.map((key) => ({ ...key, name: undefined }));
   const nameless = { ...stored, configuration: bytesToHex(encodeConfiguration({ ...configuration, retired })) };
-  writeFileSync(file, JSON.stringify(nameless));
+  for (const folder of [dir, join(dir, "north-client")])
+    writeFileSync(join(folder, "configuration.json"), JSON.stringify(nameless));
+  t.true((await juno(2, "contract", "query", "std/money", balance("@north"))).includes(refusal));
+  {
+    const cluster = hexToBytes(stored.clusterId) as Uint8Array as Digest;
+    const results = openResults(join(scratch(t), "results.sqlite"), cluster);
+    const origin = (index: number) => ({ term: 1, index, hash: cluster }) as Point;
+    const founded = configurationOf(accepted(readGenesisFile(join(dir, "genesis.json"))).genesis);
+    results.addConfiguration({ configuration: founded, origin: origin(0) });
+    results.addConfiguration({ configuration: { ...configuration, retired }, origin: origin(stored.index) });
+    t.like(results.configurationAfter(stored.index)?.configuration.retired, [{ name: "north-gateway" }]);
+    results.close();
+  }
   const trusting = withConfiguration(JSON.parse(readFileSync(join(dir, "genesis.json"), "utf8")), nameless);
   const { changes } = await (await fetch(`${gateway.url}/v1/changes`)).json();
   t.is(accepted(membersOf(trusting, changes)).configurations.length, 2);
@@ -110,6 +125,7 @@ test.serial("an organisation's name is refused once a client of it is gone, and 
     t.regex(await juno(2, kind, "add", "north-gateway"), /@north-gateway belongs to the removed client north-gateway/);
   await juno(0, "client", "remove", "north-client");
   t.regex(await juno(2, "publishers", "north"), /north-client and north-gateway were removed; it stood for atLeast/);
+  t.regex(await juno(0, "keys", "revoke", "north-gateway"), /no policy of its retired keys is left/);
 });
 
 test.serial("after a theft, a removed policy and a recovery, only the present keys spend", async (t) => {
@@ -145,6 +161,7 @@ test.serial("after a theft, a removed policy and a recovery, only the present ke
 
   const successor = await recoverFrom(t, cluster, backup);
   t.true(successor.said.includes(`${stolen}, a former key of client1, had a policy`), successor.said);
+  t.regex(successor.said, /of client4 keeps a policy.*: juno keys reclaim client4/);
   await checkWhoSpends(successor.juno);
   await successor.juno(0, "contract", "policy", "@client4", "@client4", "--client", "2");
   await successor.juno(0, ...paying("@client4", 4));
@@ -189,4 +206,25 @@ test.serial("a reclaim that needs a further admin, or a writable cluster, waits 
   await juno(0, "contract", "submit", file, "--yes");
   t.regex(await juno(1, ...paying(stolen, 2)), /NotSigned/);
   await juno(0, ...paying(stolen, 1));
+});
+
+test.serial("going back to a backup accepts no key that a ledger or a member nearby knows as stolen", async (t) => {
+  const cluster = await started(t, await makeCluster(1, 2, 1));
+  const { dir, genesis } = cluster.layout;
+  const juno = verbsIn(t, dir);
+  const backup = join(dir, "monday.sqlite");
+  await juno(0, "send", "CreateAccount a");
+  await juno(0, "backup", "node0", backup);
+  await juno(0, "keys", "rotate", "client1", "--stolen");
+  await cluster.end(0, "SIGTERM");
+  const fresh = (await runJunoHere(["keys", "show", join(dir, "client1", "key.pem")])).stdout.trim();
+  // Another founder has submitted the change.
+  rmSync(join(dir, "configuration.json"));
+  const recover = (code: number) =>
+    verbsIn(t, join(scratch(t), "successor"))(code, "recover", backup, "--only-named", "--genesis", genesis, "-n", "1");
+  t.true((await recover(0)).includes(fresh));
+  rmSync(join(dir, "node0", "data"), { recursive: true });
+  const file = /(\S+) has change #\d+, which revokes a key/.exec(await recover(1))?.[1] ?? "";
+  cpSync(file, join(dir, "configuration.json"));
+  t.true((await recover(0)).includes(fresh));
 });

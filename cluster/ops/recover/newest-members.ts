@@ -1,20 +1,17 @@
 /** Finds the old cluster's newest members, since a log that ends early lists keys that have been revoked since. */
-import { basename } from "node:path";
 import { juno } from "../../../config/juno-command.ts";
-import { openSurvivor } from "../../../ledger/backup/survivor.ts";
+import type { Survivor } from "../../../ledger/backup/survivor.ts";
+import { encodeConfiguration } from "../../../wire/configuration.ts";
 import { withNamesFrom } from "../../../wire/removed-names.ts";
-import { type Configuration, textOfBytes, type VerifySignature } from "../../../wire/types.ts";
+import { type Configuration, sameBytes, textOfBytes } from "../../../wire/types.ts";
 import type { OldCluster, StoredMembers } from "./old-cluster.ts";
 
-type Options = Pick<OldCluster, "genesis" | "known" | "knownToMembers" | "nearby" | "ledgers"> & {
-  readonly verify: VerifySignature;
-  readonly onWarning: (text: string) => void;
-};
+type Options = Pick<OldCluster, "known" | "knownToMembers"> & { readonly onWarning: (text: string) => void };
 
 /** Returns `inLog` itself if nothing is newer. Throws an error of one line. */
-export function newestMembers(options: Options, inLog: Configuration): Configuration {
+export function newestMembers(options: Options, leftOut: readonly Survivor[], inLog: Configuration): Configuration {
   const { known, knownToMembers, onWarning } = options;
-  const later = [...inNearbyLedgers(options), ...(known === undefined ? [] : [known])];
+  const later = [...inLedgers(leftOut, inLog), ...(known === undefined ? [] : [known])];
   const [found] = newestFirst(later).filter(({ configuration }) => configuration.index > inLog.index);
   const newest = found === undefined ? inLog : withNamesFrom(found.configuration, () => inLog);
   // A member's own service writes its file, and could name itself an admin there.
@@ -34,15 +31,16 @@ function newestFirst(stored: readonly StoredMembers[]): readonly StoredMembers[]
   return stored.toSorted((a, b) => b.configuration.index - a.configuration.index);
 }
 
-/** A ledger proves its changes, so they count even if its entries are left out. */
-function inNearbyLedgers({ nearby, ledgers, genesis, verify }: Options): readonly StoredMembers[] {
-  const files = nearby.archives.filter((file) => basename(file) === "ledger.sqlite" && !ledgers.includes(file));
-  return [...new Set(files)].flatMap((file) => {
-    const opened = openSurvivor(file, genesis, verify, "end");
-    if (!opened.ok) return [];
-    opened.value.close();
-    return opened.value.configurations.slice(-1).map(({ configuration }) => ({ file, configuration }));
-  });
+/** A ledger proves its changes, so they count even if its entries are left out. Those of another fork do not. */
+function inLedgers(leftOut: readonly Survivor[], inLog: Configuration): readonly StoredMembers[] {
+  const bytes = encodeConfiguration(inLog);
+  return leftOut
+    .filter(({ configurations }) =>
+      configurations.some((one) => sameBytes(encodeConfiguration(one.configuration), bytes)),
+    )
+    .flatMap(({ file, configurations }) =>
+      configurations.slice(-1).map(({ configuration }) => ({ file, configuration })),
+    );
 }
 
 function revokesKeyOf({ index, clients, admins }: Configuration, later: Configuration): boolean {

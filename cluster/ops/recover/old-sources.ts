@@ -14,6 +14,8 @@ export type OldSources = {
   /** Those of stores that cannot be opened at all. */
   readonly folders: readonly StateFolder[];
   readonly isDamaged: boolean;
+  /** The stores next to the genesis whose logs are left out. */
+  readonly leftOut: readonly Survivor[];
 };
 
 type Options = Trust & {
@@ -33,6 +35,7 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
     const copy = openLogCopy(file, options);
     return copy.ok ? opened.use(copy.value) : undefined;
   };
+  const leftOut: Survivor[] = [];
   let isDamaged = false;
   for (const file of ledgers) {
     const whole = openSurvivor(file, genesis, verify);
@@ -56,13 +59,13 @@ export function openOldSources(options: Options, opened: DisposableStack): OldSo
     // A node that still runs could answer commands that the successor lacks.
     if (store?.ok === false && store.reason.endsWith(inUseText)) throw new Error(store.reason);
     if (store?.ok) opened.defer(store.value.close);
+    if (store?.ok) (wanted.has(file) ? survivors : leftOut).push(store.value);
     if (!wanted.has(file)) continue;
-    if (store?.ok) survivors.push(store.value);
     const copy = store?.ok ? copyIn(store.value.db, store.value.file, options) : openCopy(file);
     if (copy === undefined) onWarning(`${file} is damaged or another cluster's; it is not used`);
     else copies.push(copy);
   }
-  return { survivors, copies, folders, isDamaged };
+  return { survivors, copies, folders, isDamaged, leftOut };
 }
 
 function isStoreFile(file: string): boolean {

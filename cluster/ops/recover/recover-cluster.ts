@@ -13,7 +13,6 @@ import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { juno } from "../../../config/juno-command.ts";
 import { syncFile } from "../../../ledger/backup/copy-log.ts";
 import { historyToContinue } from "../../../ledger/backup/history-to-continue.ts";
-import type { Survivor } from "../../../ledger/backup/survivor.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { approversOf, configurationOf } from "../../../wire/configuration.ts";
@@ -37,7 +36,7 @@ import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carr
 import { type ContinuedState, continueState, noStateText } from "./continue-state.ts";
 import { newestMembers } from "./newest-members.ts";
 import type { OldCluster } from "./old-cluster.ts";
-import { copiesOn, openOldSources } from "./old-sources.ts";
+import { copiesOn, type OldSources, openOldSources } from "./old-sources.ts";
 import { markReclaimed } from "./reclaimed-keys.ts";
 import { type MemberChoices, successorMembers } from "./successor-members.ts";
 
@@ -104,7 +103,7 @@ export async function recoverCluster(
       if (state === undefined) continue;
       const missing = uncovered({ first: originIndexOf(genesis) + 1, last }, proven);
       const lost = log.last < last ? [{ first: log.last + 1, last }] : [];
-      return await found(options, survivors, state, {
+      return await found(options, sources, state, {
         scratch,
         commitIndex: Math.min(commitIndex, log.last),
         missing,
@@ -121,13 +120,13 @@ export async function recoverCluster(
 
 async function found(
   options: RecoverOptions,
-  survivors: readonly Survivor[],
+  { survivors, leftOut }: OldSources,
   state: ContinuedState,
   { scratch, ...facts }: Pick<Recovered, "commitIndex" | "missing" | "lost"> & { readonly scratch: string },
 ): Promise<Checked<Recovered>> {
   const before = state.configuration;
   const { index, hash } = state.end;
-  const newest = newestMembers(options, before);
+  const newest = newestMembers(options, leftOut, before);
   const ids = new Set(before.validators.map(({ id }) => id));
   const validators = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : []))).size;
   const needed = ids.size - quorumOf(ids.size) + 1;

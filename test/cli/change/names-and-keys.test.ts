@@ -9,7 +9,7 @@ import fc, { type Arbitrary } from "../../properties.ts";
 import { seededRuns } from "../../search-size.ts";
 import * as keyWorld from "./key-world.ts";
 
-const memberNames = ["north", "north-client", "north-gateway", "shop", "shop-client", "shop-gateway", "ann"];
+const memberNames = ["north", "north-client", "north-gateway", "shop", "shop-client", "shop-gateway", "ann", "node0"];
 const thief = generateKeyPair();
 const friend = generateKeyPair();
 
@@ -111,7 +111,7 @@ function runOnMember(model: Model, step: Step, name: string | undefined): void {
 function checkNames({ world, meanings }: Model): void {
   const members = keyWorld.membersIn(world);
   const present = new Set([...world.keys.keys()].map((name) => keyText(keyWorld.keyOf(world, name))));
-  for (const name of [...memberNames, "node0"]) {
+  for (const name of memberNames) {
     const had = meanings.get(name);
     const now = keysNamed(members, name);
     if (now.ok) {
@@ -131,8 +131,10 @@ function checkNames({ world, meanings }: Model): void {
 function checkAccounts(model: Model): void {
   const { world, accounts, delegated } = model;
   for (const [name, key] of world.keys) {
-    const { principal } = memberCalled(model, name);
-    for (const owner of accounts.getOrInsert(name, new Set()).add(principal)) {
+    const { principal, former } = memberCalled(model, name);
+    const owned = accounts.getOrInsert(name, new Set()).add(principal);
+    assert.equal(former[0] ?? principal, [...owned][0], `the first principal of ${name}`);
+    for (const owner of owned) {
       const isFriends = keyWorld.signsFor(world, friend, [owner]);
       assert.equal(keyWorld.signsFor(world, key, [owner]), !isFriends, `the present key of ${name}`);
       // An earlier principal leads to a later key, and follows the policy of that.
