@@ -87,7 +87,7 @@ test.serial("the admins check and publish an upgrade of std/money", async (t) =>
 });
 
 test.serial("the admins name publishers, and turn the demo off and on, also from two machines", async (t) => {
-  t.regex(await juno(t, 2, "publishers", "nobody"), /choose among client0/);
+  t.regex(await juno(t, 2, "publishers", "nobody"), /the clients and admins are client0/);
   await juno(t, 0, "publishers", "client1");
   t.regex(await juno(t, 1, "contract", "publish", "std/coin"), /NotPublisher/);
   await juno(t, 0, "contract", "publish", "std/coin", "--client", "1");
