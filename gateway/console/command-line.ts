@@ -19,10 +19,12 @@ export function CommandLine({ api, onResult }: Props): ComponentChild {
   const [line, setLine] = useState("");
   const past = useRef<{ lines: string[]; at: number }>({ lines: [], at: 0 });
   const command = line.trim();
-  const form = useIntent(api, command || undefined, (sent, { ok }) => {
-    // Text that was typed meanwhile stays.
-    if (ok) setLine((now) => (now.trim() === sent ? "" : now));
-    onResult();
+  const form = useIntent(api, command || undefined, {
+    onResult: (sent, { ok }) => {
+      // Text that was typed meanwhile stays.
+      if (ok) setLine((now) => (now.trim() === sent ? "" : now));
+      onResult();
+    },
   });
 
   function submit(event: Event): void {

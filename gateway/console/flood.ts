@@ -97,7 +97,7 @@ export function Flood({ api, flood, accounts, readOnly, onChange }: Props): Comp
   const isFunded = areFunded(accounts);
   // The accounts appear before their funds do, which must not make it another intent.
   const preparation = useMemo(() => (isFunded ? undefined : preparationOf(accounts)), [isFunded]);
-  const prepare = useIntent(api, preparation, onChange);
+  const prepare = useIntent(api, preparation, { onResult: onChange, isFulfilled: isFunded });
   // Another view has no button to stop the flood.
   useEffect(() => () => flood.stop("left"), []);
   useEffect(() => {

@@ -27,7 +27,8 @@ export function keepFocus(root: HTMLElement): void {
       shelter = nearest;
       if (!nearest.hasAttribute("tabindex")) nearest.tabIndex = -1;
     }
-    (control ?? nearest).focus({ preventScroll: true });
+    // After a click, a browser would not show where the focus has gone.
+    (control ?? nearest).focus({ preventScroll: true, focusVisible: true });
   };
   new MutationObserver(restore).observe(root, { subtree: true, childList: true, attributeFilter: ["disabled"] });
 }

@@ -37,8 +37,10 @@ export type OpenCommands = {
   /** For an intent's first request. */
   readonly send: (intent: Intent) => void;
   readonly resend: (intent: Intent) => void;
-  /** The intent of an equal command that has no known result. */
-  readonly find: (command: Command) => Intent | undefined;
+  /** False if the gateway may not know the key, and would take the command for a new one. */
+  readonly mayResend: (intent: Intent) => boolean;
+  /** The intent of an equal command, among the given ones and those that have no known result. */
+  readonly find: (command: Command, given: readonly Intent[]) => Intent | undefined;
   /** Those without a result, for which this page does not wait now. */
   readonly list: () => readonly Intent[];
   readonly forget: (intent: Intent) => void;
@@ -59,6 +61,7 @@ export function openCommands(ledger: HttpLedger, token: string | undefined): Ope
   const caller = bytesToHex(sha256(utf8ToBytes(token ?? "")));
   const awaited = new Set<string>();
   const watchers = new Set<Watcher>();
+  const mayResend = (intent: Intent): boolean => intent.caller === caller && Date.now() - intent.sentAt <= keyKeptMs;
   const report = (intent: Intent, progress: Progress): boolean =>
     [...watchers].filter((watcher) => watcher(intent, progress)).length > 0;
   const send = async (intent: Intent, isEarlier: boolean): Promise<void> => {
@@ -71,7 +74,7 @@ export function openCommands(ledger: HttpLedger, token: string | undefined): Ope
   };
   const attempt = async (intent: Intent, isEarlier: boolean): Promise<Progress> => {
     localStorage.setItem(prefix + intent.key, JSON.stringify(intent));
-    if (intent.caller !== caller || Date.now() - intent.sentAt > keyKeptMs)
+    if (!mayResend(intent))
       throw new Error(
         "Not sent: the earlier command may have taken effect. Look for it in the log, then press Forget.",
       );
@@ -84,7 +87,9 @@ export function openCommands(ledger: HttpLedger, token: string | undefined): Ope
     create: (command) => ({ key: randomKey(), command, sentAt: Date.now(), caller }),
     send: (intent) => void send(intent, false),
     resend: (intent) => void send(intent, true),
-    find: (command) => stored().find((intent) => purposeOf(intent.command) === purposeOf(command)),
+    mayResend,
+    find: (command, given) =>
+      [...given, ...stored()].find((intent) => purposeOf(intent.command) === purposeOf(command)),
     list: () => stored().filter(({ key }) => !awaited.has(key)),
     forget: (intent) => {
       remove(intent);
@@ -95,6 +100,15 @@ export function openCommands(ledger: HttpLedger, token: string | undefined): Ope
       return () => watchers.delete(watcher);
     },
   };
+}
+
+/** Reports each intent that another tab sends, even if that tab has removed it again. Returns the function that ends this. */
+export function watchOtherTabs(onIntent: (intent: Intent) => void): () => void {
+  const onStorage = ({ key, newValue }: StorageEvent): void => {
+    if (key?.startsWith(prefix) && newValue !== null) onIntent(JSON.parse(newValue));
+  };
+  addEventListener("storage", onStorage);
+  return () => removeEventListener("storage", onStorage);
 }
 
 /** The gateway has refused the only request with this key, so the command cannot take effect. */

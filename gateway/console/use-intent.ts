@@ -4,13 +4,14 @@
  *     const { send, repeat, sent } = useIntent(api, "transfer(Acct1->Acct2, 1%1)");
  *
  * Rule  `send` uses the same key until the command changes, so any number of presses take effect once
- * Rule  a form that is filled in with an open command, as after a reload, takes that command's key
- * Rule  only `repeat` makes a further key. It is offered with the answer to `send`, and not with its own
+ * Rule  a form that is filled in with an open command, as after a reload or while another tab sends it, takes that command's key
+ * Rule  a form keeps an intent across edits until it has shown the result itself, or the user forgets the intent in this tab
+ * Rule  `repeat` makes a further key. It is offered with the answer to `send`, and not with its own
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Result } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
-import { type Command, type Intent, isUnsent, type Progress } from "./open-commands.ts";
+import { type Command, type Intent, isUnsent, type Progress, watchOtherTabs } from "./open-commands.ts";
 
 export type Sent = { readonly intent: Intent; readonly progress: Progress };
 
@@ -26,48 +27,72 @@ export type IntentForm = {
 /** One content of the form. */
 type Filling = { intent?: Intent | undefined; isRepeated?: boolean };
 
-/** `command` is undefined while the form has nothing to send. `onResult` gets the results that the form shows. */
-export function useIntent(
-  { commands }: Api,
-  command: Command | undefined,
-  onResult?: (command: Command, result: Result) => void,
-): IntentForm {
+type Options = {
+  /** Gets the results that the form shows. */
+  readonly onResult?: (command: Command, result: Result) => void;
+  /** The form shows that its command has had its effect, which counts as showing the result. */
+  readonly isFulfilled?: boolean;
+};
+
+/** `command` is undefined while the form has nothing to send. */
+export function useIntent({ commands }: Api, command: Command | undefined, options: Options = {}): IntentForm {
   const [sent, setSent] = useState<Sent>();
   const filling = useMemo((): Filling => ({}), [JSON.stringify(command)]);
-  if (command !== undefined) filling.intent ??= commands.find(command);
+  // By key. The browser's list is not enough: any tab that shows a result removes the intent from there.
+  const unanswered = useMemo(() => new Map<string, Intent>(), []);
+  if (options.isFulfilled) unanswered.clear();
+  const hold = (intent: Intent | undefined): void => {
+    filling.intent = intent;
+    if (intent !== undefined) unanswered.set(intent.key, intent);
+  };
+  const adopt = (...others: Intent[]): void => {
+    if (command !== undefined && filling.intent === undefined)
+      hold(commands.find(command, [...unanswered.values(), ...others]));
+  };
+  adopt();
+  useLayoutEffect(() => watchOtherTabs(adopt));
   const shownKey = useRef<string>(undefined);
   useLayoutEffect(() =>
     commands.watch((intent, progress) => {
+      if (isUnsent(progress) || progress.kind === "forgotten") unanswered.delete(intent.key);
       const isPresent = intent.key === filling.intent?.key;
       if (!isPresent && intent.key !== shownKey.current) return false;
       shownKey.current = intent.key;
       if (isPresent && isUnsent(progress)) filling.intent = undefined;
       setSent({ intent, progress });
-      if (progress.kind === "result") onResult?.(intent.command, progress.result);
+      if (progress.kind === "result") {
+        unanswered.delete(intent.key);
+        options.onResult?.(intent.command, progress.result);
+      }
       return true;
     }),
   );
   const present = sent?.intent.key === filling.intent?.key ? sent : undefined;
+  const { kind } = present?.progress ?? {};
   const begin = (next: Command): void => {
-    filling.intent = commands.create(next);
-    commands.send(filling.intent);
+    const intent = commands.create(next);
+    hold(intent);
+    commands.send(intent);
   };
   const send = (): void => {
     if (command === undefined) return;
     filling.isRepeated = false;
-    filling.intent ??= commands.find(command);
-    if (filling.intent === undefined) begin(command);
+    adopt();
+    const { intent } = filling;
+    if (intent === undefined || (kind === "forgotten" && !commands.mayResend(intent))) begin(command);
     // The gateway forgets a key after some hours, while the form can stay open for longer.
     else if (present?.progress.kind === "result")
       setSent({ ...present, progress: { ...present.progress, isEarlier: true } });
-    else commands.resend(filling.intent);
+    else {
+      hold(intent);
+      commands.resend(intent);
+    }
   };
   const repeat = (): void => {
     if (command === undefined) return;
     filling.isRepeated = true;
     begin(command);
   };
-  const { kind } = present?.progress ?? {};
   const mayRepeat = kind === "forgotten" || (kind === "result" && !filling.isRepeated);
   return { send, repeat: mayRepeat ? repeat : undefined, sent, clear: () => setSent(undefined) };
 }

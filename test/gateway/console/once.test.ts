@@ -89,6 +89,15 @@ run("a double click, a reload and a later repeat each pay as often as they say",
   await done.filter({ hasNotText: "earlier" }).waitFor();
   t.is(await paid("later"), "2");
 
+  // After Forget, the form uses its key for as long as the gateway knows it.
+  await sendAndReload("forgotten");
+  proxy.release();
+  await button("Forget").click();
+  await button("Repeat it").waitFor();
+  await button("Call").click();
+  t.regex(await done.innerText(), /result of your earlier command/);
+  t.is(await paid("forgotten"), "1");
+
   // The gateway may have forgotten a key of yesterday.
   await sendAndReload("old");
   proxy.release();
@@ -96,9 +105,10 @@ run("a double click, a reload and a later repeat each pay as often as they say",
   await button("Complete it").click();
   await page.locator("form").getByText("Not sent: the earlier command may have taken effect").waitFor();
   await button("Forget").and(page.locator(":enabled")).click();
-  await button("Repeat it").click();
-  await done.waitFor();
+  await button("Call").click();
+  await page.locator("form :is(.said-good, .said-bad)").waitFor();
   t.is(await paid("old"), "2");
+  t.is(await page.locator(".open-command.lag").count(), 0);
 });
 
 const accounts = ["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 9000000%1"];
@@ -133,6 +143,50 @@ run("Complete it in two tabs pays once, also if one tab has the result before th
   await late.click();
   await other.getByText("Success at index").waitFor();
   t.is((await owner.send("ObserveAccount Acct2")).text, "Just (500 % 1)");
+});
+
+run("Prepare in two tabs funds Acct1 once, and again when both have shown the funds and their end", async (t) => {
+  const { url, owner, page, button } = await openWithFlood(t);
+  const name = "Prepare Acct1 and Acct2";
+  await page.goto(url);
+  const other = await newTab(page.context());
+  await signIn(other, url);
+  await other.addInitScript("AbortSignal.timeout = () => new AbortController().signal");
+  await other.goto(url);
+  const late = other.getByRole("button", { name });
+  await late.waitFor();
+  const balance = async () => (await owner.send("ObserveAccount Acct1")).text;
+  /** The second tab is not drawn again while the first one's command is open. */
+  const prepareInFirstTab = async (): Promise<() => void> => {
+    const held = new Set<string>();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    await other.route(/v1\/(cluster|members|accounts|entries)/, (route) => {
+      held.add(new URL(route.request().url()).pathname);
+      return promise.then(() => route.continue());
+    });
+    await eventually("all reads", () => held.size === 4);
+    await button(name).click();
+    await button(name).waitFor({ state: "detached" });
+    await eventually("the end of the open command", () => other.evaluate<boolean>("localStorage.length === 0"));
+    return resolve;
+  };
+  const spendFunds = async (): Promise<void> => {
+    await late.waitFor({ state: "detached" });
+    await owner.send("transfer(Acct1->Acct2, 100000000%1)");
+    await late.waitFor();
+  };
+
+  const release = await prepareInFirstTab();
+  await late.click();
+  await other.locator(".flood .said-good").waitFor();
+  t.is(await balance(), "Just (100000000 % 1)");
+  release();
+
+  await spendFunds();
+  (await prepareInFirstTab())();
+  await spendFunds();
+  await Promise.all([other.waitForResponse(/v1\/(commands|batch)/), late.click()]);
+  t.is(await balance(), "Just (100000000 % 1)");
 });
 
 run("Prepare funds Acct1 once across a reload and with Enter held, and a double click floods once", async (t) => {
@@ -195,8 +249,9 @@ run("a double click forgets one open command, and Complete it shows a result as 
   await press("2%1", "Complete it");
   t.regex(await rowOf("2%1").locator(".said-good").innerText(), /Success at index \d+ after .*, node 0 agrees/);
   t.is(await page.evaluate("getComputedStyle(document.activeElement).outlineStyle"), "solid");
-  await press("Nope", "Complete it");
+  await rowOf("Nope").getByRole("button", { name: "Complete it" }).click();
   await rowOf("Nope").getByText("Refused: the account Nope does not exist").waitFor();
+  t.is(await page.evaluate("getComputedStyle(document.activeElement).outlineStyle"), "solid");
   await press("names.show", "Complete it");
   await rowOf("names.show").getByText("[client0, 2016-03-01]").waitFor();
   await press("Nope", "Close");

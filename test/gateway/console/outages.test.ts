@@ -114,6 +114,50 @@ run("after Complete it, following the form's advice to send again does not pay a
   t.regex((await client.query("till", 'get paid["ann"] or 0')).text, /^500 /);
 });
 
+run("an edited form follows its advice with its own key, after another tab has completed the command", async (t) => {
+  await client.send("CreateAccount Acct0");
+  const demo = await open("cluster");
+  const till = await open("contracts/till");
+  const other = await open("receipts");
+  const line = demo.getByLabel("Command", { exact: true });
+  await till.locator("summary", { hasText: "pay(" }).click();
+  await till.getByLabel("to", { exact: true }).fill("bob");
+  await till.getByLabel("n", { exact: true }).fill("30");
+  const call = till.getByRole("button", { name: "Call" });
+  const frozen = cluster.processes.slice(2);
+  for (const node of frozen) node?.child.kill("SIGSTOP");
+  for (const amount of [400, 30]) {
+    await line.fill(`transfer(Acct1->Acct0, ${amount}%1)`);
+    await line.press("Enter");
+  }
+  await call.click();
+  for (const page of [demo, till]) await page.getByText("It takes effect once").first().waitFor();
+  for (const node of frozen) node?.child.kill("SIGCONT");
+  await client.send("ObserveAccounts");
+  for (const hasText of ["400%1", "30%1", "till.pay"]) {
+    const row = other.locator(".open-command", { hasText });
+    await row.getByRole("button", { name: "Complete it" }).click();
+    await row.locator(".said-good").waitFor();
+  }
+
+  for (const key of ["ArrowDown", "ArrowUp", "Enter"]) await line.press(key);
+  await demo.locator(".command .said-good").waitFor();
+  t.is((await client.send("ObserveAccount Acct0")).text, "Just (430 % 1)");
+  const sendEarlierLine = async (): Promise<string> => {
+    await line.fill("transfer(Acct1->Acct0, 400%1)");
+    await line.press("Enter");
+    await eventually("the result", async () => (await line.inputValue()) === "");
+    return (await client.send("ObserveAccount Acct0")).text;
+  };
+  t.is(await sendEarlierLine(), "Just (430 % 1)");
+  t.is(await sendEarlierLine(), "Just (830 % 1)", "the form has shown the result, so this is a further payment");
+
+  await till.getByLabel("most gas").fill("200000");
+  await call.click();
+  await till.locator("form .said-good").waitFor();
+  t.regex((await client.query("till", 'get paid["bob"] or 0')).text, /^30 /);
+});
+
 run("a balance stays marked from the gateway's stop until it is read again", async (t) => {
   const page = await open("cluster");
   await page.getByRole("cell", { name: "500", exact: true }).waitFor();
