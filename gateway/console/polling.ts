@@ -1,7 +1,7 @@
 /**
  * Polls the gateway, and keeps the last answer while it does not answer.
  *
- * Rule  while any view keeps an answer whose last read has failed, `useFailedRead` reports it, and the page marks its figures as old
+ * Rule  while any view keeps an answer whose last read has failed or is overdue, `useFailedRead` reports it, and the page marks its figures as old
  */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { GatewayError } from "../../sdk/index.ts";
@@ -18,6 +18,9 @@ export type Polled<T> = {
 /** After these, every further question would fail as well. */
 const finalStatuses = [400, 401, 404, 410];
 const retryMs = 2_000;
+/** A frozen gateway keeps its connections open. A working one may wait four seconds for its copy of the ledger. */
+const overdueMs = 5_000;
+const overdue = new Error(`The gateway has not answered within ${overdueMs / 1000} seconds.`);
 
 const rereads = new EventTarget();
 
@@ -51,9 +54,11 @@ function addFailedRead(error: unknown): () => void {
   };
 }
 
+type State<T> = { readonly ask?: unknown; readonly value?: T; readonly error?: unknown; readonly isOverdue?: boolean };
+
 /** Asks again after `everyMs`, until an answer `isFinal`. */
 export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: (value: T) => boolean): Polled<T> {
-  const [state, setState] = useState<{ readonly ask?: unknown; readonly value?: T; readonly error?: unknown }>({});
+  const [state, setState] = useState<State<T>>({});
   const run = useRef<() => void>(() => {});
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -62,6 +67,11 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
       clearTimeout(timer);
       const mine = ++round;
       let pauseMs = everyMs;
+      // The read goes on, and a late answer removes the mark.
+      const deadline = AbortSignal.timeout(overdueMs);
+      deadline.onabort = () => {
+        if (mine === round) setState((old) => ({ ...old, isOverdue: true }));
+      };
       try {
         const value = await ask();
         if (mine === round) setState({ ask, value });
@@ -70,6 +80,8 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
         if (mine === round) setState((old) => ({ ...(old.ask === ask && old), ask, error }));
         if (error instanceof GatewayError && finalStatuses.includes(error.status)) return;
         pauseMs = Math.min(everyMs, retryMs);
+      } finally {
+        deadline.onabort = null;
       }
       if (mine === round) timer = setTimeout(next, pauseMs);
     };
@@ -82,9 +94,10 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: 
       clearTimeout(timer);
     };
   }, [ask, everyMs]);
-  const { value, error } = state.ask === ask ? state : { value: undefined, error: undefined };
-  const isOld = value !== undefined && error !== undefined;
-  useLayoutEffect(() => (isOld ? addFailedRead(error) : undefined), [isOld, error]);
+  const { value, error, isOverdue }: State<T> = state.ask === ask ? state : {};
+  const failure = error ?? (isOverdue ? overdue : undefined);
+  const isOld = value !== undefined && failure !== undefined;
+  useLayoutEffect(() => (isOld ? addFailedRead(failure) : undefined), [isOld, failure]);
   return { value, error, refresh: useCallback(() => run.current(), []) };
 }
 

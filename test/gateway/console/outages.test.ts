@@ -158,6 +158,20 @@ run("an edited form follows its advice with its own key, after another tab has c
   t.regex((await client.query("till", 'get paid["bob"] or 0')).text, /^30 /);
 });
 
+run("a frozen gateway's figures are marked while their reads still wait", async (t) => {
+  const page = await open("cluster");
+  await page.getByRole("cell", { name: "Acct1", exact: true }).waitFor();
+  await page.evaluate(`{
+    new MutationObserver(() => (window.firstMark ??= document.querySelector(".old-figures")?.textContent))
+      .observe(document.body, { childList: true });
+  }`);
+  gateway.kill("SIGSTOP");
+  await page.locator("main.stale").waitFor();
+  gateway.kill("SIGCONT");
+  t.regex(await page.evaluate<string>("firstMark"), /has not answered within 5 seconds/);
+  await page.locator("main.stale").waitFor({ state: "detached" });
+});
+
 run("a balance stays marked from the gateway's stop until it is read again", async (t) => {
   const page = await open("cluster");
   await page.getByRole("cell", { name: "500", exact: true }).waitFor();
