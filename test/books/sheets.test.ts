@@ -23,6 +23,7 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   "German, below a heading": german,
   "German, with tabs": german.replaceAll(";", "\t"),
   "Excel's Unicode text": Buffer.from(`\ufeff${german.replaceAll(";", "\t")}`, "utf16le"),
+  "UTF-16 in the other byte order": Buffer.from(`\ufeff${german}`, "utf16le").swap16(),
   "American, with brackets and without repeats": `\ufeffRef,Date,Account,Amount (EUR),Description\n="007",3/4/16,Büro,"1,234.50","Café, ""x"""\n,,Bank,"(1,234.50)",\n8,3/31/16 0:00,Büro,.05,\n,,Bank,(0.05),`,
   "French, sorted by account, from a Mac":
     `sep=;\rPièce;Date;Compte;Montant;Sens;Libellé\r007;4 mars 2016;Büro;1\u202f234,5;D;Café, "x"\r8;31 mars 2016;Büro;0,05;D;\r007;4 mars 2016;Bank;1\u202f234,5;C;\r8;31 mars 2016;Bank;0,05;C;\r`.normalize(
@@ -50,7 +51,9 @@ test("without a byte-order mark, other encodings than UTF-8 are read only if --e
   t.regex(String(await read(folder, `\ufeff${german}`, { encoding: "windows-1252" })), /remove --encoding/);
   t.regex(String(await read(folder, german, { encoding: "windows-1252" })), /also valid UTF-8.*remove --encoding/);
   const bigEndian = Buffer.from(`\ufeff${german}`, "utf16le").swap16();
-  t.regex(String(await read(folder, bigEndian, { encoding: "utf-16le" })), /line 1: .*not UTF-16LE.*utf-16be/);
+  t.regex(String(await read(folder, bigEndian, { encoding: "utf-16le" })), /mark of UTF-16BE; remove --encoding/);
+  const otherOrder = String(await read(folder, Buffer.from("\ud8d8\n", "utf16le"), { encoding: "utf-16le" }));
+  t.regex(otherOrder, /not UTF-16LE; .* Central Europe, utf-16be\n/);
   // The file is read in pieces of 64 KiB, and the first one ends within a line end.
   const long = Buffer.from(`x${"\r\n".repeat(40_000)}\xe9`, "latin1");
   t.regex(String(await read(folder, long)), /^line 40001: /);

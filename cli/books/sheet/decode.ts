@@ -13,6 +13,13 @@ const notText: readonly (readonly [start: string, what: string])[] = [
   ["\x1f\x8b", "compressed"],
 ];
 
+const commonEncodings: readonly { readonly name: string; readonly region?: string }[] = [
+  { name: "windows-1252", region: "Western Europe" },
+  { name: "windows-1250", region: "Central Europe" },
+  { name: "utf-16le" },
+  { name: "utf-16be" },
+];
+
 /** Throws `Unreadable` unless the whole file is text in the returned encoding. `named` is the value of `--encoding`. */
 export function encodingOf(pieces: Pieces, named: string | undefined): string {
   const [first = new Uint8Array(0)] = pieces();
@@ -42,12 +49,13 @@ export function encodingOf(pieces: Pieces, named: string | undefined): string {
     line += lineEndsIn(before) - rest.length;
     if (after !== undefined) break;
   }
-  const remedy =
-    "save the file as CSV UTF-8, or name its encoding with --encoding, such as windows-1252 for Western Europe, windows-1250 for Central Europe, utf-16 or utf-16be";
+  const others = commonEncodings.filter(({ name }) => name !== encoding);
+  const listed = others.map(({ name, region }) => (region === undefined ? name : `${name} for ${region}`)).join(", ");
+  const remedy = `save the file as CSV UTF-8, or name its encoding with --encoding, such as ${listed}`;
   // Nearly any bytes are valid UTF-16, but only the right order has line ends.
   const fits = (other: string): boolean =>
     isText(pieces, other) && decoded(pieces, other).some((piece) => lineEndsIn(piece) > 0);
-  const proposed = (named ?? marked) ? undefined : ["windows-1252", "windows-1250", "utf-16le", "utf-16be"].find(fits);
+  const proposed = (named ?? marked) ? undefined : others.map(({ name }) => name).find(fits);
   throw new Unreadable({
     line,
     text: `this line is not ${encoding.toUpperCase()}; ${remedy}`,
@@ -55,8 +63,14 @@ export function encodingOf(pieces: Pieces, named: string | undefined): string {
   });
 }
 
-/** The parser's option `bom` knows the marks of UTF-8 and UTF-16LE. It does not decode the file, since it accepts broken bytes. */
+/** The mark of UTF-16BE is that of UTF-16LE with its bytes swapped. */
 function markedEncoding(start: Uint8Array): string | undefined {
+  const swapped = start.length < 4 ? start : Buffer.from(start.subarray(0, 4)).swap16();
+  return encodingByParser(swapped) === "utf-16le" ? "utf-16be" : encodingByParser(start);
+}
+
+/** The parser's option `bom` knows the marks of UTF-8 and UTF-16LE. It does not decode the file, since it accepts broken bytes. */
+function encodingByParser(start: Uint8Array): string | undefined {
   const parser = parse({ bom: true, encoding: "latin1", relax_quotes: true });
   parser.write(start.subarray(0, 3));
   parser.destroy();
