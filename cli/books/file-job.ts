@@ -19,7 +19,7 @@ import type { Mistakes } from "./sheet/mistakes.ts";
 import type { FileOptions } from "./sheet/options.ts";
 import { openStaging, type Staging } from "./sheet/staging.ts";
 
-export type FileFlags = SenderFlags & FileOptions & { readonly check: boolean };
+export type FileFlags = SenderFlags & Omit<FileOptions, "isUndo"> & { readonly check: boolean };
 
 export type BookJob = OpenBook & {
   readonly staging: Staging;
@@ -80,7 +80,8 @@ export async function readFile(
       ...wordsOf({ ...flags, ...options, timeout: undefined, check: false }),
       "--check",
     );
-  const checked = await checkFile(staging, file, { ...book, accounts: [...plan.before.keys()] }, flags, previewWith);
+  const target = { ...book, accounts: [...plan.before.keys()] };
+  const checked = await checkFile(staging, file, target, { ...flags, isUndo: verb === "undo" }, previewWith);
   const { postings, firstDay, lastDay, debits, notes, readings } = checked;
   const summary = `${file} has ${counted(postings)} from ${firstDay} to ${lastDay}, with debits of ${showAmount(debits, book.decimals)} ${book.code}.`;
   for (const note of notes) stderr.write(`${visible(note)}\n`);

@@ -3,6 +3,7 @@
  *
  * Rule  the log decides what an import has posted. The file only has to if the same signer has posted something else meanwhile
  * Rule  without `--entries`, the log has to show that one import has made all of the file's postings
+ * Rule  a file that is read otherwise than by its import undoes nothing, since only some of its rows would match
  */
 import { DatabaseSync } from "node:sqlite";
 import { journalPages } from "../../sdk/books.ts";
@@ -13,13 +14,24 @@ import { isGone } from "../with-gateway.ts";
 import { type Compared, compare } from "./compare.ts";
 import { type BookJob, type FileFlags, type FileJob, readFile, undoCommand } from "./file-job.ts";
 import { fatesOf, lookUp } from "./look-up.ts";
-import { compareBank, hasSameReference, matchBank } from "./match-bank.ts";
+import {
+  amountOf,
+  type BankMatch,
+  compareBank,
+  hasSameReference,
+  isStanding,
+  matchBank,
+  newRowsOf,
+} from "./match-bank.ts";
 import { revisionOf, withoutRevision } from "./references.ts";
 import { batchesOf, counted, startProgress } from "./send-all.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { splitByRun } from "./split-by-run.ts";
 
 type Entries = { readonly first: number; readonly last: number };
+
+/** `hasCount` is true if `--postings` says how many postings the file has to name. */
+type Range = { readonly entries: Entries | undefined; readonly isPrinted: boolean; readonly hasCount: boolean };
 
 /** The log indexes of reversed postings. An index is undefined if the gateway lacks its entry. */
 type Reversed = readonly (number | undefined)[];
@@ -89,7 +101,7 @@ export async function findImported(
     wanted !== undefined ||
     [entries?.first, entries?.last].every((end) => all.postings().some(({ index }) => index === end));
   const fileJob = await readFile(job, flags, file, "undo");
-  const reversed = await addFromFile(fileJob, { entries, isPrinted }, file, all);
+  const reversed = await addFromFile(fileJob, { entries, isPrinted, hasCount: wanted !== undefined }, file, all);
   const named = () => all.postings().filter(({ line }) => line !== undefined);
   if (entries === undefined) {
     await requireOneImport(job, flags, file, named(), reversed);
@@ -190,7 +202,7 @@ async function checkUnnamed(job: BookJob, unnamed: Iterable<Found>, count: numbe
 /** Returns the file's postings that are reversed already, and does not add those. */
 async function addFromFile(
   job: FileJob,
-  { entries, isPrinted }: { readonly entries: Entries | undefined; readonly isPrinted: boolean },
+  { entries, isPrinted, hasCount }: Range,
   file: string,
   all: Imported,
 ): Promise<Reversed> {
@@ -201,6 +213,7 @@ async function addFromFile(
       : await matchBank(job, checked.account, false).catch((error: unknown) =>
           isGone(error) ? undefined : Promise.reject(error),
         );
+  if (match !== undefined && !hasCount) checkReading(job, match, entries);
   using progress = startProgress(session, "postings compared", checked.postings);
   const reversed: (number | undefined)[] = [];
   for (const batch of batchesOf(staging.postings())) {
@@ -237,6 +250,36 @@ async function addFromFile(
   return reversed;
 }
 
+/** Adds a mistake for each row that the book lacks, but may have with another sign or amount. */
+function checkReading({ checked, mistakes }: FileJob, match: BankMatch, entries: Entries | undefined): void {
+  const keysOf = (day: string, amount: string, memo: string): readonly string[] => [
+    `${day} ${amount.replace("-", "")}`,
+    `${day}\n${memo}`,
+  ];
+  const unlisted = match.lines.filter(
+    (line) => line.row === undefined && line.origin !== "hand" && isStanding(line) && isWithin(line.posting, entries),
+  );
+  const byKey = new Map(
+    unlisted.flatMap((line) =>
+      keysOf(line.posting.day, line.amount, line.posting.memo).map((key) => [key, line] as const),
+    ),
+  );
+  for (const row of newRowsOf(match)) {
+    const twin = keysOf(row.day, amountOf(row), row.memo)
+      .map((key) => byKey.get(key))
+      .find((line) => line !== undefined);
+    if (twin === undefined || twin.amount === amountOf(row)) continue;
+    const flaw = `these flags read this row as ${amountOf(row)}, but the book has ${twin.amount} on its day, as ${quoted(twin.posting.ref)}`;
+    const remedy =
+      "give the flags that the import had, even if they were wrong, or use the command that it has printed";
+    addMistake(mistakes, { line: row.line, column: checked.referenceColumn, text: `${flaw}; ${remedy}` });
+  }
+}
+
+function isWithin({ index }: JournalPosting, entries: Entries | undefined): boolean {
+  return entries === undefined || (entries.first <= index && index <= entries.last);
+}
+
 /** A row whose posting was undone has the next revision by now. */
 async function findReversed(job: BookJob, rows: readonly Compared[]): Promise<Reversed> {
   const candidates = rows
@@ -256,7 +299,6 @@ function whySkipped(
   if (status === "new") return ref !== posting.ref && /~\d+$/.test(ref) ? "before" : "absent";
   if (status === "reversed") return "before";
   if (found === undefined) return undefined;
-  const isOutside = entries !== undefined && (found.index < entries.first || found.index > entries.last);
   // Reversing a reversal would bring its posting back.
-  return isOutside || found.reverses !== null ? "kept" : undefined;
+  return !isWithin(found, entries) || found.reverses !== null ? "kept" : undefined;
 }

@@ -255,6 +255,76 @@ const doubtful: Readonly<
     { column: [{ side: "3" }], moneyIn: "Refund,Thanks", moneyOut: "Sale,Fee" },
     -4,
   ],
+  "two unknown letters": [
+    "date,amount,way\n@,9,O\n@,7,I",
+    { ...bank, moneyIn: "positive" },
+    /^line 3, column 3 .* --money-in I --column side=3 --money-out O$/s,
+    { column: [{ side: "3" }], moneyIn: "I", moneyOut: "O" },
+    -2,
+  ],
+  "two unknown words": [
+    "fecha;tipo;importe\n@;Cargo;700,00\n@;Abono;900,00\n@;Cargo;50,00",
+    bank,
+    /^line 3, column 2 .* --column side=2 --money-in Abono --money-out Cargo$/s,
+    { column: [{ side: "2" }], moneyIn: "Abono", moneyOut: "Cargo" },
+    150,
+  ],
+  "takings with two tills and two ways to pay": [
+    "date,amount,till,paid by\n@,9,Front,Cash\n@,7,Back,Card\n@,4,Back,Cash",
+    { ...bank, moneyIn: "positive" },
+    /^line 3, column 3 .* --column side=4 for "paid by". If all rows go the same way, add --ignore 3 --ignore 4 instead/,
+    { ignore: ["3", "4"] },
+    20,
+  ],
+  "a column that only refunds fill": [
+    `date,amount,Credit\n@,900.00,\n${Array.from({ length: 12 }, (_, i) => `@,${i + 1}.50,${i + 1}.50`).join("\n")}`,
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* --money-in filled --column side=3 --money-out $/s,
+    { column: [{ side: "3" }], moneyIn: "filled", moneyOut: "" },
+    -816,
+  ],
+  "the same under an unknown title": [
+    "date,amount,Inn\n@,9.00,0.00\n@,7.00,7.00\n@,3.00,",
+    { ...bank, moneyIn: "negative" },
+    /^line 3, column 3 .* --column side=3/,
+    { column: [{ side: "3" }], moneyIn: "filled", moneyOut: "" },
+    -5,
+  ],
+  "a settled amount next to a transaction's": [
+    "Date,Transaction Amount,Rate,Settlement Amount\n@,-48.00,1.0,-48.00\n@,-1300.00,0.087,-113.00",
+    bank,
+    /^line 1, column 2 .* --column amount=3 for "Rate", or --column amount=4 .* --column amount=4$/s,
+    { column: [{ amount: "4" }] },
+    -161,
+  ],
+  "the same in whole numbers under an unknown title": [
+    "Datum;Transaktionsbetrag;Belastet\n@;48;48\n@;1300;113",
+    { ...bank, moneyIn: "negative" },
+    /^line 1, column 2 .* --column amount=3 for "Belastet"/,
+    { column: [{ amount: "3" }] },
+    -161,
+  ],
+  "the same next to its currency": [
+    "Date,Transaction Amount,Transaction Currency,Billed\n@,-48.00,EUR,-48.00\n@,-1300.00,NOK,-113.00",
+    bank,
+    /for "Billed"\nNothing was sent\.\n.* --column amount=4$/s,
+    { column: [{ amount: "4" }] },
+    -161,
+  ],
+  "a billed amount next to a plain one": [
+    "Date,Amount,Billing Amount\n@,-1300.00,-113.00",
+    bank,
+    /--column amount=3$/,
+    { column: [{ amount: "3" }] },
+    -113,
+  ],
+  "a settled amount next to a plain one": [
+    "Datum;Betrag;Abrechnungsbetrag\n@;-1300,00;-113,00",
+    bank,
+    /--column amount=3$/,
+    { column: [{ amount: "3" }] },
+    -113,
+  ],
   "a side that no flag names": [
     "date,amount,side\n@,9,T\n@,7,U\n@,3,R",
     { ...bank, moneyIn: "T", moneyOut: "U" },
@@ -392,12 +462,26 @@ test("titles that name the direction decide it, also in a cash book", async (t) 
 test("a file of takings alone needs only its direction", async (t) => {
   const folder = temporaryFolder(t);
   for (const file of [
-    "date,amount,memo,till,size\n@,9,Deposit,Front,S\n@,7,Tea,Back,M\n@,4,Tea,Back,L",
+    "date,amount,memo,till,size\n@,9,Deposit,Front,S\n@,7,Tea,Back,M\n@,4,Tea,Yard,L",
+    "date,amount,value date,tip\n@,9,2026-02-01,0.50\n@,7,2026-02-01,\n@,4,2026-02-02,",
+    "date,amount,customer\n@,9,Ann\n@,11,Cem",
     "date,amount,D/K\n@,9,K\n@,11,K",
     "date,amount,net,tip\n@,9,8,1\n@,11,11,",
   ]) {
     const found = await read(folder, file.replaceAll("@", "2026-01-31"), { ...bank, moneyIn: "positive" });
     t.is(balanceOf(found, "Bank"), 20, file);
+  }
+});
+
+test("the proposed sides do not depend on the order of the rows", async (t) => {
+  const folder = temporaryFolder(t);
+  for (const [kinds, proposal] of [
+    [["Purchase", "Refund", "Payment"], /--money-in Payment,Refund --money-out Purchase$/],
+    [["Sale", "Sale", "Payment"], /--money-in Payment --money-out Sale$/],
+  ] as const) {
+    const rows = kinds.map((kind, i) => `2026-01-31,${10 + i},${kind}`);
+    for (const order of [rows, rows.toReversed()])
+      t.regex(String(await read(folder, ["date,amount,type", ...order].join("\n"), bank)), proposal);
   }
 });
 
@@ -407,6 +491,7 @@ test("further titles need no flag, and yield to the usual ones", async (t) => {
     "Date Posted,Transaction Amount\n2026-01-30,-5",
     "Bokföringsdatum;Transaktionsdatum;Belopp\n2026-01-31;2026-01-30;-5",
     "Date Posted,Date,Transaction Amount,Transaction Currency,Billing Amount\n2026-01-31,2026-01-30,-60,NOK,-5",
+    "Account Number,Date,Transaction Amount,Settlement Amount,Balance\n1234,2026-01-30,-5,-5,95",
     "Date,Transaction Amount,Paid in,Paid out\n2026-01-30,5,,5",
   ])
     t.like(await read(folder, file, bank), [{ day: "2026-01-30", legs: [{ amount: "-5.00" }] }], file);

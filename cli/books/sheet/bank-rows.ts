@@ -19,8 +19,11 @@ export type BankRow = {
   readonly label: "balance" | "remainder" | "total" | undefined;
 };
 
-/** `opening` is the account's balance before the file's rows, with the book's sign. The rows give all later balances. */
-export type RunningBalance = { readonly column: Column; readonly opening: bigint };
+/**
+ * `opening` is the account's balance before the file's rows, with the book's sign. The rows give all later balances.
+ * `isDebt` means that the file's balances have the opposite sign, as a card's do.
+ */
+export type RunningBalance = { readonly column: Column; readonly opening: bigint; readonly isDebt: boolean };
 
 /** A row, with one column read as the balance after it. */
 type Link = { readonly row: BankRow; readonly balance: bigint | undefined };
@@ -32,7 +35,8 @@ type Reading = RunningBalance & {
   readonly breaks: readonly { readonly row: BankRow; readonly difference: bigint }[];
 };
 
-const balanceTitle = /^((running|account|closing) )?(bal|balance)$|^(saldo|solde|kontostand)( n.*)?$|^(残高|余额)$/;
+export const balanceTitle: RegExp =
+  /^((running|account|closing) )?(bal|balance)$|^(saldo|solde|kontostand)( n.*)?$|^(残高|余额)$/;
 /** Not the value date, by which no export is cut. */
 const postedTitle = /^((post|posted|posting|booking|clearing) date|(date )?posted|buchungs(tag|datum))$/;
 const balanceLabel = new RegExp(
@@ -133,7 +137,7 @@ export function checkBankRows(checking: Checking, inFile: readonly BankRow[]): R
     const remedy = `add missing rows, and delete repeated rows and totals. To import without this check, add --ignore ${reading.column.position + 1}`;
     addMistake(mistakes, { line: broken.row.line, column: reading.column, text: `${flaw}; ${remedy}` });
   }
-  return { column: reading.column, opening: reading.opening };
+  return { column: reading.column, opening: reading.opening, isDebt: reading.isDebt };
 }
 
 /** A row is a payment if it changes the running balance by its amount. The first row may set that balance instead. */
@@ -184,7 +188,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
         balance: row.numbers[i] === undefined ? undefined : sign * row.numbers[i],
       }));
       for (const order of [links, links.toReversed(), chained(links), byDay(links)]) {
-        const reading = readInOrder(column, order);
+        const reading = readInOrder(column, order, sign < 0n);
         if (reading === undefined || !(isTitled || reading.fits > reading.breaks.length)) continue;
         if (best === undefined || (best.breaks.length - reading.breaks.length || reading.fits - best.fits) > 0)
           best = reading;
@@ -194,7 +198,7 @@ function findRunningBalance(checking: Checking, rows: readonly BankRow[]): Readi
   return best;
 }
 
-function readInOrder(column: Column, links: readonly Link[]): Reading | undefined {
+function readInOrder(column: Column, links: readonly Link[], isDebt: boolean): Reading | undefined {
   const breaks: Reading["breaks"][number][] = [];
   let opening: bigint | undefined;
   let expected = 0n;
@@ -209,7 +213,7 @@ function readInOrder(column: Column, links: readonly Link[]): Reading | undefine
     expected = balance;
     previous = balance;
   }
-  return opening === undefined ? undefined : { column, opening, links, fits, breaks };
+  return opening === undefined ? undefined : { column, opening, isDebt, links, fits, breaks };
 }
 
 function sortedByDay(links: readonly Link[]): Link[] {

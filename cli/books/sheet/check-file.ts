@@ -87,11 +87,15 @@ export async function checkFile(
   staging: Staging,
   file: string,
   target: Target,
-  options: FileOptions,
+  given: FileOptions,
   previewWith: (options: FileOptions) => string,
 ): Promise<CheckedFile> {
   await copyFile(staging, file);
-  let attempt = await attemptWith(staging, target, options);
+  let attempt = await attemptWith(staging, target, given);
+  if (attempt.checked !== undefined && attempt.mistakes.count === 0) return attempt.checked;
+  // An undo that lacks flags gets the questions that its import has got.
+  const { isUndo, ...options } = given;
+  if (isUndo) attempt = await attemptWith(staging, target, options);
   if (attempt.checked !== undefined && attempt.mistakes.count === 0) return attempt.checked;
   // One missing flag hides the next, so the file is read again with each proposal. Nothing that is read so is imported.
   const questions: Mistake[] = [];
@@ -104,12 +108,20 @@ export async function checkFile(
     attempt = await attemptWith(staging, target, proposed);
   }
   if (questions.length === 0) throw new Stop(showMistakes(file, attempt.mistakes));
+  const { opposite } = questions.findLast((question) => question.opposite !== undefined) ?? {};
+  const balance = opposite && attempt.checked?.balance;
+  if (opposite !== undefined && balance?.isDebt) proposed = withFlags(proposed, opposite);
   const lines = [
     ...questions.map((question) => showMistake(file, question)),
     ...(attempt.mistakes.count === 0
       ? ["Nothing was sent."]
       : ["With the flags below, these mistakes remain:", showMistakes(file, attempt.mistakes)]),
-    "This command has one possible answer to each question, and only shows the result. Change the flags that do not fit, and then remove --check:",
+    ...(balance === undefined
+      ? []
+      : [
+          `Below, money comes in if it raises ${quoted(balance.column.title)}. If that column is a debt, as on a card, choose the other direction.`,
+        ]),
+    "This command has one possible answer to each question, which may be wrong, so it only shows the result. Compare its columns and totals with the file, change the flags that do not fit, and only then remove --check:",
     `  ${visible(previewWith(proposed))}`,
   ];
   throw new Stop(lines.join("\n"));
@@ -137,7 +149,7 @@ function nextQuestion({ checked, mistakes }: Attempt, asked: readonly Mistake[])
   if (question !== undefined || asked.length === 0) return question;
   if (checked?.account === undefined || checked.showsDirection) return undefined;
   const text = `the file does not show which way the money goes. ${askDirection(checked.account, checked.hasSigns)}`;
-  return { line: 1, text, proposal: { moneyIn: "positive" } };
+  return { line: 1, text, proposal: { moneyIn: "positive" }, opposite: { moneyIn: "negative" } };
 }
 
 async function copyFile(staging: Staging, file: string): Promise<void> {

@@ -48,6 +48,13 @@ const lesserTitles: Readonly<Partial<Record<Role, readonly string[]>>> = {
 /** The title of a column with a payment's amount or currency before its conversion. */
 export const ofOriginal: RegExp = /\b(orig|foreign|fremd|ursprung|fx\b)/;
 
+/** The title of a column with a payment's amount after its conversion. */
+export const ofBilled: RegExp = /^((billing|billed|settlement|settled) amount|billed|(abrechnungs|buchungs)betrag)$/;
+
+/** The title of a column of identifiers. */
+export const ofIdentifiers: RegExp =
+  /(\b|_|fit|transaction|tx)id\b|^transaction$|txn|number|\bno\b|nummer|nr\b|beleg|voucher|entry/i;
+
 /** `missing` are the roles that lack a column, if that is the mistake. */
 export type ColumnsMistake = Mistake & { readonly missing?: readonly Role[] };
 
@@ -114,8 +121,14 @@ export function unusedColumns({ titles, columns, options }: Layout): Column[] {
 
 /** In a bank's export, a column such as "Reference" has the payer's own words. Only a title such as "Transaction ID" promises an identifier. */
 export function hasFreeText({ columns: { reference }, options }: Layout): boolean {
-  const identifying = /(\b|_|fit|transaction|tx)id\b|^transaction$|txn|number|\bno\b|nummer|nr\b|beleg|voucher|entry/i;
-  return options.account !== undefined && reference !== undefined && !identifying.test(reference.title);
+  return options.account !== undefined && reference !== undefined && !ofIdentifiers.test(reference.title);
+}
+
+/** `named`: a flag has chosen the column of amounts. `lesser`: only a title that often stands next to a better one has. */
+export function amountChoice({ columns, options }: Layout, currency: Currency): "named" | "usual" | "lesser" {
+  if (nameFor(options, "amount") !== undefined) return "named";
+  const title = normalTitle(columns.amount?.title ?? "", currency);
+  return lesserTitles.amount?.some((list) => list.split(",").includes(title)) ? "lesser" : "usual";
 }
 
 /** Naming a role twice joins both columns, where that is possible. */
@@ -158,6 +171,10 @@ function candidatesOf(
     return [usual(role), ...lesser.map(titled)].find(({ length }) => length > 0) ?? [];
   };
   const all = Object.fromEntries(roles.map((role) => [role, found(role)])) as Candidates;
+  // An import that got no flag for the choice has read the plain title: up to 0.14, it knew fewer others.
+  const isChosen = bankShapes.flat().some((role) => named.has(role));
+  if (options.isUndo && options.account !== undefined && !isChosen && titled(titles.amount).length > 0)
+    return { all: { ...all, amount: titled(titles.amount), debit: [], credit: [] }, joined };
   // A French FEC may number each journal on its own.
   const ofFec = [...titled("journalcode"), ...titled("ecriturenum")];
   if (ofFec.length === 2 && !named.has("reference"))
@@ -272,11 +289,12 @@ export function columnsOf(cells: readonly string[], line: number, choice: Column
     const [other] = more;
     if (other === undefined || joined.includes(role)) continue;
     const flags = `--column ${role}=${one.position + 1} or --column ${role}=${other.position + 1}`;
+    const billed = all[role].find(({ title }) => ofBilled.test(normalTitle(title, choice.currency)));
     return {
       line,
       column: other,
       text: `this column or ${quoted(one.title)} could be the ${role}; choose with ${flags}`,
-      proposal: { column: [{ [role]: String(one.position + 1) }] },
+      proposal: { column: [{ [role]: String((billed ?? one).position + 1) }] },
     };
   }
   return columns;

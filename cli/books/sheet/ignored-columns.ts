@@ -1,6 +1,8 @@
 /** Watches the columns that are not imported for cells that would change a row's meaning. Titles vary too much to rely on them alone. */
-import { directionOf, sideOf, signOf } from "./amounts.ts";
-import { normalTitle, ofOriginal, unusedColumns } from "./columns.ts";
+import { decimalMarks, directionOf, readDecimal, sideOf, signOf } from "./amounts.ts";
+import { balanceTitle } from "./bank-rows.ts";
+import { amountChoice, normalTitle, ofBilled, ofIdentifiers, ofOriginal, unusedColumns } from "./columns.ts";
+import { isDay } from "./dates.ts";
 import { type Column, type Mistake, quoted } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
 import type { Row } from "./read-table.ts";
@@ -9,12 +11,14 @@ import type { Sheet } from "./stage-rows.ts";
 type Suspicion = {
   /** Whether a filled cell is of this kind. At least half of a column's have to be. */
   readonly fits: (cell: string) => boolean;
-  readonly matters: (cell: string) => boolean;
+  readonly matters: (cell: string, row: Row["cells"]) => boolean;
   /** Continues a sentence about the cell, and ends with a remedy. */
   readonly text: string;
   readonly proposal?: FileOptions;
   /** True if the column does not matter as long as it only repeats the amounts' signs. */
   readonly yieldsToSigns?: boolean;
+  /** True if the column may have the amounts that the account was charged. One question covers all such columns. */
+  readonly rivalsAmount?: boolean;
 };
 
 /** `signs` has the amounts' signs in the rows that a bank would mean as money coming in, and as money going out. */
@@ -44,6 +48,15 @@ function isOfOtherAmounts({ columns, style, options }: Sheet, title: string, unu
   return !mayBeOriginal || unused.some((other) => other !== title && ofOriginal.test(other));
 }
 
+/** A "Transaction Amount" is often in the shop's currency. No list has all titles of the converted amount, so the cells decide. */
+function mayRivalAmount(sheet: Sheet, title: string): boolean {
+  const choice = amountChoice(sheet, sheet.style.currency);
+  if (choice === "named" || sheet.columns.amount === undefined) return false;
+  if (ofBilled.test(title) && sheet.options.account !== undefined) return true;
+  const isIdentifier = ofIdentifiers.test(title) && !/amount|betrag/.test(title);
+  return choice === "lesser" && !isIdentifier && !balanceTitle.test(title) && !ofOriginal.test(title);
+}
+
 function suspicionsOf(sheet: Sheet, column: Column, unused: readonly string[]): Suspicion[] {
   const { columns, options } = sheet;
   const { currency } = sheet.style;
@@ -56,6 +69,12 @@ function suspicionsOf(sheet: Sheet, column: Column, unused: readonly string[]): 
       fits: always,
       matters: (cell) => notBooked.test(cell),
       text: "says that this row is not booked; delete such rows",
+    },
+    mayRivalAmount(sheet, title) && {
+      fits: (cell) => !isDay(cell) && decimalMarks.some((mark) => readDecimal(cell, mark, sheet.style) !== undefined),
+      matters: (cell, row) => /[1-9]/.test(cell) && cell !== row[columns.amount?.position ?? 0]?.trim(),
+      text: "is another amount",
+      rivalsAmount: true,
     },
     // A file such as a FEC has converted its amounts, and names the original currency next to them.
     columns.currency === undefined &&
@@ -119,7 +138,7 @@ export function watchRow(watches: readonly Watch[], { line, cells }: Row, sign: 
     watch.lead += isFitting ? 1 : -1;
     if (isFitting && watch.yieldsToSigns && sign !== 0)
       watch.signs[directionOf(cell) === 1 || sideOf(cell) === -1 ? "incoming" : "outgoing"].add(sign);
-    if (isFitting && watch.first === undefined && matters(cell))
+    if (isFitting && watch.first === undefined && matters(cell, cells))
       watch.first = {
         line,
         column,
@@ -145,12 +164,26 @@ export function sidesShowBankSigns(watches: readonly Watch[]): boolean | undefin
   return sides.length === 0 ? undefined : sides.every(({ signs }) => isAsBank(signs));
 }
 
-export function findingsOf(watches: readonly Watch[], hasSigns: boolean, moneyIn: string | undefined): Mistake[] {
+export function findingsOf(sheet: Sheet, watches: readonly Watch[], hasSigns: boolean): Mistake[] {
   const hasOnlyTakings = ({ signs, hasOthers }: Watch): boolean =>
-    moneyIn === "positive" && !hasOthers && signs.outgoing.size === 0;
+    sheet.options.moneyIn === "positive" && !hasOthers && signs.outgoing.size === 0;
   const yields = (watch: Watch): boolean => (hasSigns ? repeatsSigns(watch.signs) : hasOnlyTakings(watch));
-  return watches
-    .filter((watch) => watch.lead >= 0 && !(watch.yieldsToSigns && yields(watch)))
-    .map(({ first }) => first)
-    .filter((first) => first !== undefined);
+  const found = watches.filter((watch) => watch.first && watch.lead >= 0 && !(watch.yieldsToSigns && yields(watch)));
+  const rivals = found.filter(({ rivalsAmount }) => rivalsAmount).map(({ column }) => column);
+  const others = found.filter(({ rivalsAmount }) => !rivalsAmount).map(({ first }) => first);
+  return [askAmount(sheet, rivals), ...others].filter((finding) => finding !== undefined);
+}
+
+function askAmount({ columns: { amount }, titles, style }: Sheet, rivals: readonly Column[]): Mistake | undefined {
+  if (amount === undefined || rivals.length === 0) return undefined;
+  const choices = [amount, ...rivals].map(
+    ({ title, position }) => `--column amount=${position + 1} for ${quoted(title)}`,
+  );
+  const billed = rivals.find(({ title }) => ofBilled.test(normalTitle(title, style.currency)));
+  return {
+    line: titles.line || 1,
+    column: amount,
+    text: `the rows have several amounts, and this one may be in another currency; choose the one that was booked in ${style.currency.code}, with ${choices.join(", or ")}`,
+    proposal: { column: [{ amount: String((billed ?? amount).position + 1) }] },
+  };
 }

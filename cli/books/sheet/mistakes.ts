@@ -9,6 +9,8 @@ export type Mistake = {
   readonly text: string;
   /** Set if the file only lacks flags: one of the answers that `text` offers. */
   readonly proposal?: FileOptions | undefined;
+  /** Set if nothing but the file's balances can show the direction: the answer that turns every row round. */
+  readonly opposite?: FileOptions | undefined;
 };
 
 /** `position` counts from 0. */

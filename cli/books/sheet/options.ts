@@ -26,12 +26,14 @@ export type FileOptions = {
   /** The clearing account that balances the parts of an entry that is too large for one posting. */
   readonly split?: string;
   readonly allowRepeats?: boolean;
+  /** Not a flag. An undo skips the questions that protect an import, since the book shows how the file was read. */
+  readonly isUndo?: boolean;
 };
 
 /** A flag of `more` replaces the same flag of `options`, and a column replaces those with the same meaning. */
 export function withFlags(options: FileOptions, more: FileOptions): FileOptions {
   const { column: added = [] } = more;
-  const replaced = added.flatMap(Object.keys);
+  const replaced = added.flatMap(Object.keys).flatMap((role) => (role === "debit" ? [role, "amount"] : [role]));
   const kept = options.column?.filter((choice) => !Object.keys(choice).some((role) => replaced.includes(role))) ?? [];
   return { ...options, ...more, column: [...kept, ...added] };
 }

@@ -4,7 +4,7 @@ import { flawOfName, limits } from "../limits.ts";
 import { spellingKey, whyMisspelt } from "../references.ts";
 import { directionOf, hasSide, readDecimal, sideOf, signOf, whyNoAmount } from "./amounts.ts";
 import { readDay, whyNoDay } from "./dates.ts";
-import { namedDirection } from "./find-sides.ts";
+import { directionOfTitle, namedDirection, sideValueOf } from "./find-sides.ts";
 import { quoted, Unreadable } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
 import type { Role } from "./roles.ts";
@@ -113,7 +113,10 @@ function unitsOfRow(checking: Checking, row: StagedRow): bigint {
     return signOfDebit(checking, row) * (of("debit", debit) - of("credit", credit));
   }
   if (side !== undefined) {
-    const direction = account === undefined ? undefined : (namedDirection(checking.options, side) ?? directionOf(side));
+    const direction =
+      account === undefined
+        ? undefined
+        : (namedDirection(checking.options, sideValueOf(checking.options, side, amount)) ?? directionOf(side));
     const sign = direction ?? sideOf(side);
     if (sign === undefined) throw new Wrong(row, "side", `${quoted(side)} is not a side; write D or C`);
     return (
@@ -127,7 +130,7 @@ function unitsOfRow(checking: Checking, row: StagedRow): bigint {
 }
 
 /** A bank calls a deposit a credit, and the holder's own cash book calls it a debit. */
-function signOfDebit({ options: { account, moneyIn }, columns }: Checking, { line }: StagedRow): bigint {
+function signOfDebit({ options: { account, moneyIn }, columns, style }: Checking, { line }: StagedRow): bigint {
   const sign = account === undefined ? 1 : sideOf(moneyIn ?? "");
   if (sign !== undefined) return BigInt(sign);
   const text =
@@ -139,6 +142,9 @@ function signOfDebit({ options: { account, moneyIn }, columns }: Checking, { lin
     column: columns.side ?? columns.debit,
     text: `the direction depends on who wrote the file; ${text}`,
     proposal: { moneyIn: "credit" },
+    // Debits raise the balance of a cash book and the debt of a card alike, so balances say nothing against such a title.
+    opposite:
+      columns.debit && directionOfTitle(columns.debit, style.currency) === undefined ? { moneyIn: "debit" } : undefined,
   });
 }
 

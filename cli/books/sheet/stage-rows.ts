@@ -43,7 +43,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
     (cell, mark) => readDecimal(cell, mark, style),
     "decimal",
   );
-  const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined ? watchesOf(sheet) : []];
+  const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined && !options.isUndo ? watchesOf(sheet) : []];
   let [count, stretch, section, above, lastDate] = [0, 0, 0, "", ""];
   const signs = emptySigns(sheet);
   let signsSum = 0;
@@ -86,7 +86,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
   if (count === 0)
     addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
   const hasSigns = signs.forms.has("minus");
-  const findings = findingsOf(watches, hasSigns, options.moneyIn);
+  const findings = findingsOf(sheet, watches, hasSigns);
   for (const finding of findings) addMistake(mistakes, finding);
   const flaw = findings.some(({ proposal }) => proposal) ? undefined : flawOfDirection(sheet, signs);
   if (flaw !== undefined) addMistake(mistakes, flaw);
