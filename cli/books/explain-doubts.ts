@@ -76,6 +76,24 @@ export function explainDoubts(job: FileJob, match: BankMatch, doubts: Doubts, fi
     .join("\n");
 }
 
+/** Empty unless the file goes in although it lacks imported payments of its days. */
+export function noteNeighbouring({ neighbouring }: Doubts, file: string): readonly string[] {
+  return section(
+    `${file} lacks these imported payments of its days. They stay in the book, as part of another statement. Reverse one only if the bank has cancelled or changed it:`,
+    neighbouring.map(describeLine),
+  );
+}
+
+/** Quotes a balance with the sign that the file gives it. `units` has the book's sign. */
+export function describeFileBalance({ book, checked }: FileJob, units: bigint): string {
+  const shown = showAmount(units, book.decimals);
+  return checked.balance?.isDebt ? `${showAmount(-units, book.decimals)}, read as a debt and so as ${shown}` : shown;
+}
+
+/** For a file whose balances have the opposite sign. */
+export const debtWarning: string =
+  "Read in this direction, the file's balance falls when money comes in, as a card's debt does. If it is no debt, every row has the wrong sign; use the opposite --money-in.";
+
 export function explainDirection(job: FileJob, rows: Iterable<CheckedPosting>, file: string): string {
   const { account = "", hasSigns } = job.checked;
   const [first] = rows;
@@ -152,9 +170,11 @@ function explainBalances(
   const show = (units: bigint): string => showAmount(units, job.book.decimals);
   const fitsOpposite = inBook - sumOf(job, newRowsOf(match)) === -(balance?.opening ?? 0n) && balance?.opening !== 0n;
   return section(
-    `At the end of ${lastDay}, ${match.account} would have ${show(inBook)}, but the file gives ${show(inFile)}, a difference of ${show(inFile - inBook)}.`,
+    `At the end of ${lastDay}, ${match.account} would have ${show(inBook)}, but the file gives ${describeFileBalance(job, inFile)}, a difference of ${show(inFile - inBook)}.`,
     [
-      fitsOpposite && "The file fits the book in the other direction, so use the opposite --money-in.",
+      fitsOpposite
+        ? "The file fits the book in the other direction, so use the opposite --money-in."
+        : balance?.isDebt === true && debtWarning,
       "If the book lacks an earlier export, import that first.",
       "If its opening balance is missing or wrong, correct that with juno books post.",
       `If a payment before ${firstDay} has changed, export from an earlier day.`,

@@ -20,9 +20,9 @@ import {
   settlingDays,
   sumOf,
 } from "./match-bank.ts";
+import { spellingKey } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
-import { areOtherMemos } from "./similar.ts";
 
 export type Pair = BookLine & { readonly row: CheckedPosting };
 
@@ -36,6 +36,8 @@ export type Doubts = {
   readonly differing: Balances | undefined;
   /** Rule 3: the imported lines that the file should have. */
   readonly lacking: readonly BookLine[];
+  /** No doubt: the imported lines on the file's days that rule 3 counts as those of the neighbouring statement. */
+  readonly neighbouring: readonly BookLine[];
   /** Rule 4: the new rows that the book may have dropped, because they are reversed or a newer export lacks them. */
   readonly outdated: readonly CheckedPosting[];
   /** Rule 5: the rows that may only be equal to their lines. */
@@ -62,8 +64,8 @@ type Facts = Surroundings & {
   readonly coveredFrom: string;
 };
 
-/** For each row. It keeps the comparison linear, and a card has fewer payments on a day. */
-const comparedTextsMax = 100;
+/** A word in fewer different memos may be a shop's name, even if most rows of a short file have it. */
+const stockMemosMin = 5;
 
 export function pairsOf({ lines }: BankMatch): readonly Pair[] {
   return lines.filter((line): line is Pair => line.row !== undefined);
@@ -94,7 +96,8 @@ export function findDoubts(job: FileJob, match: BankMatch, around: Surroundings,
   // Later exports may have added to the days of such a file, and it changes nothing.
   const isOldRepeat = facts.fresh.length === 0 && facts.lastImported > checked.lastDay;
   const differing = agrees || isOldRepeat || isFirstFile(job, match, around) ? undefined : balances;
-  const lacking = allowSimilar || isOldRepeat ? [] : findLacking(facts);
+  const unlisted = allowSimilar || isOldRepeat ? [] : findUnlisted(facts);
+  const overlaps = mayOverlap(facts, unlisted);
   const unnamed = facts.shared.filter((pair) => !hasSameIdentifier(checked, pair));
   const fitsAsNew = differing !== undefined && differing.inFile - differing.inBook === sumOf(job, unnamed);
   return {
@@ -105,7 +108,8 @@ export function findDoubts(job: FileJob, match: BankMatch, around: Surroundings,
     ),
     differing,
     // Balances say nothing about lines that add up to 0, as on a card that is paid off.
-    lacking: agrees && sumOf(job, lacking) !== 0n ? [] : lacking,
+    lacking: !overlaps || (agrees && sumOf(job, unlisted) !== 0n) ? [] : unlisted,
+    neighbouring: overlaps ? [] : unlisted,
     outdated: allowSimilar ? [] : findOutdated(match, facts),
     unproven: agrees ? [] : fitsAsNew ? unnamed : findUnproven(facts, unnamed),
     entered: allowSimilar ? [] : findEntered(facts, agrees),
@@ -157,14 +161,13 @@ function sharesDirection(match: BankMatch, { checked, lines, fresh }: Facts): bo
   });
 }
 
-function findLacking(facts: Facts): readonly BookLine[] {
+function findUnlisted(facts: Facts): readonly BookLine[] {
   const { checked, lines, fresh, lastImported, coveredFrom } = facts;
   const { firstDay } = checked;
   // The payments of that day were no longer pending when the book got them.
   const mayBeginLate = lastImported >= shiftDay(firstDay, settlingDays) && fresh.every(({ day }) => day > firstDay);
   const from = latest([coveredFrom, shiftDay(firstDay, mayBeginLate ? 1 : 0)]);
-  const unlisted = lines.filter((line) => line.row === undefined && isImported(line) && line.posting.day >= from);
-  return mayOverlap(facts, unlisted) ? unlisted : [];
+  return lines.filter((line) => line.row === undefined && isImported(line) && line.posting.day >= from);
 }
 
 function isImported(line: BookLine): boolean {
@@ -186,28 +189,66 @@ function mayOverlap(facts: Facts, unlisted: readonly BookLine[]): boolean {
   const statesItsPeriod = balance !== undefined || (isNewer && postedOn.size > 0);
   if (statesItsPeriod || !hasOwnDays || daysBetween(common.from, common.to) > settlingDays) return true;
   const rows = fresh.filter(({ day }) => common.from <= day && day <= common.to);
-  if (shared.length === 0) return mayBeImported(facts, rows);
+  if (shared.length === 0) return mayBeImported(facts, rows, unlisted);
   // If such a statement is imported again, the book has its rows from the first time, after the unlisted lines.
   const newestIndex = unlisted.reduce((newest, { posting }) => Math.max(newest, posting.index), 0);
   const isRepeat = fresh.length === 0 && shared.every(({ posting }) => posting.index > newestIndex);
   return !(isRepeat && firstDay < firstUnlisted);
 }
 
-/** True if one of the rows may be an imported payment with another identifier, sign, day or amount. */
-function mayBeImported({ earlier, lines, later }: Facts, rows: readonly CheckedPosting[]): boolean {
+/**
+ * True if a new row may be an imported payment with another identifier, sign, day, amount or text. A pending payment
+ * changes within `settlingDays`, and keeps its amount or a word of its memo. `common` are the rows of the common days.
+ */
+function mayBeImported(facts: Facts, common: readonly CheckedPosting[], unlisted: readonly BookLine[]): boolean {
+  const { earlier, lines, later, fresh } = facts;
   const imported = [...earlier, ...lines, ...later].filter(isImported);
-  const keyOf = (day: string, amount: string): string => `${day} ${amount.replace("-", "")}`;
-  const payments = new Set(imported.map(({ posting, amount }) => keyOf(posting.day, amount)));
-  const byDay = Map.groupBy(imported, ({ posting }) => posting.day);
+  const stock = stockWordsOf(fresh);
+  const byAmount: Marks = (_, amount) => [amount.replace("-", "")];
+  const byWord: Marks = (memo) => [...wordsOf(memo).difference(stock)];
+  // A memo without a word of its own fits any other.
+  const byBlank: Marks = (memo, amount) => (byWord(memo, amount).length === 0 ? [""] : []);
+  const byAny: Marks = () => [""];
+  return (
+    shareMark(imported, byAmount, common, byAmount) ||
+    shareMark(unlisted, byAmount, fresh, byAmount) ||
+    shareMark(unlisted, byWord, fresh, byWord) ||
+    shareMark(unlisted, byBlank, fresh, byAny) ||
+    shareMark(unlisted, byAny, fresh, byBlank)
+  );
+}
+
+type Marks = (memo: string, amount: string) => readonly string[];
+
+/** True if a line and a row have the same mark within `settlingDays`. */
+function shareMark(lines: readonly BookLine[], ofLine: Marks, rows: readonly CheckedPosting[], ofRow: Marks): boolean {
+  const marks = new Set(
+    lines.flatMap(({ posting, amount }) => ofLine(posting.memo, amount).map((mark) => `${posting.day} ${mark}`)),
+  );
   const shifts = Array.from({ length: 2 * settlingDays + 1 }, (_, i) => i - settlingDays);
-  return rows.some((row) => {
-    const sameDay = byDay.get(row.day) ?? [];
-    return (
-      shifts.some((days) => payments.has(keyOf(shiftDay(row.day, days), amountOf(row)))) ||
-      sameDay.length > comparedTextsMax ||
-      sameDay.some(({ posting }) => !areOtherMemos(posting.memo, row.memo))
-    );
-  });
+  return (
+    marks.size > 0 &&
+    rows.some((row) =>
+      ofRow(row.memo, amountOf(row)).some((mark) =>
+        shifts.some((days) => marks.has(`${shiftDay(row.day, days)} ${mark}`)),
+      ),
+    )
+  );
+}
+
+function wordsOf(memo: string): ReadonlySet<string> {
+  return new Set(spellingKey(memo).match(/\p{L}{2,}/gu));
+}
+
+/** The words that the bank puts into most memos, such as "Card payment". */
+function stockWordsOf(rows: readonly CheckedPosting[]): ReadonlySet<string> {
+  const memos = new Set(rows.map(({ memo }) => [...wordsOf(memo)].join(" ")));
+  const byWord = Map.groupBy(
+    [...memos].flatMap((memo) => memo.split(" ")),
+    (word) => word,
+  );
+  const isStock = ({ length }: readonly string[]): boolean => length >= stockMemosMin && 2 * length > memos.size;
+  return new Set(byWord.keys().filter((word) => isStock(byWord.get(word) ?? [])));
 }
 
 function findOutdated({ revived }: BankMatch, facts: Facts): readonly CheckedPosting[] {

@@ -15,7 +15,13 @@ import { Stop } from "../stop.ts";
 import { isGone } from "../with-gateway.ts";
 import { checkOuterRows } from "./check-outer-rows.ts";
 import { type Compared, compare, type Status, whyConflict, whyRestored } from "./compare.ts";
-import { explainDirection, explainDoubts } from "./explain-doubts.ts";
+import {
+  debtWarning,
+  describeFileBalance,
+  explainDirection,
+  explainDoubts,
+  noteNeighbouring,
+} from "./explain-doubts.ts";
 import { type FileFlags, type FileJob, readFile, undoCommand, withBook, wordsOf } from "./file-job.ts";
 import { type Balances, balancesOf, findDoubts } from "./find-doubts.ts";
 import {
@@ -149,8 +155,10 @@ async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promis
     if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
     reviveReversed(job, match);
     const around = await readSurroundings(job, match);
-    const message = explainDoubts(job, match, findDoubts(job, match, around, allowSimilar), file);
+    const doubts = findDoubts(job, match, around, allowSimilar);
+    const message = explainDoubts(job, match, doubts, file);
     if (message !== undefined) throw new Stop(message);
+    for (const line of noteNeighbouring(doubts, file)) job.session.context.process.stderr.write(`${visible(line)}\n`);
     reportBalances(job, balancesOf(job, match, around), newRowsOf(match).length > 0);
     return match;
   } catch (error) {
@@ -163,18 +171,21 @@ async function checkBank(job: FileJob, flags: ImportFlags, file: string): Promis
 }
 
 /** The two differ only for an account's first file, and for an old one that brings nothing. */
-function reportBalances(
-  { session, book, checked }: FileJob,
-  balances: Balances | undefined,
-  hasNewRows: boolean,
-): void {
+function reportBalances(job: FileJob, balances: Balances | undefined, hasNewRows: boolean): void {
   if (balances === undefined) return;
+  const { session, book, checked } = job;
   const { inBook, inFile } = balances;
   const show = (units: bigint): string => showAmount(units, book.decimals);
   const advice = hasNewRows ? ". If the book lacks an opening balance, enter it with juno books post" : "";
-  const verdict = inBook === inFile ? "which agrees with the file" : `and the file gives ${show(inFile)}${advice}`;
+  const verdict =
+    inBook === inFile
+      ? "which agrees with the file"
+      : `and the file gives ${describeFileBalance(job, inFile)}${advice}`;
   const text = `With these rows, ${checked.account} has ${show(inBook)} at the end of ${checked.lastDay}, ${verdict}.`;
   session.context.process.stderr.write(`${visible(text)}\n`);
+  // An opening balance that agrees with the book has shown the direction.
+  const isProven = inBook === inFile && checked.balance?.opening !== 0n;
+  if (checked.balance?.isDebt && !isProven) session.context.process.stderr.write(`${debtWarning}\n`);
 }
 
 function conflictOf({ checked }: FileJob, compared: Compared, similar: Similar | undefined): string | undefined {

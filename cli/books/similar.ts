@@ -75,7 +75,7 @@ export function openSimilarFinder(search: Search): SimilarFinder {
 }
 
 /** True if each memo has a word that the other lacks. A memo to which notes were added is still the same. */
-export function areOtherMemos(one: string, other: string): boolean {
+function areOtherMemos(one: string, other: string): boolean {
   const [own, theirs] = [one, other].map((memo) => new Set(spellingKey(memo).match(/[\p{L}\p{N}]+/gu)));
   const all = new Set([...(own ?? []), ...(theirs ?? [])]);
   return all.size !== own?.size && all.size !== theirs?.size;

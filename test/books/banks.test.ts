@@ -193,9 +193,81 @@ for (const [name, content] of Object.entries(lackingFlags)) {
     t.is(await book.balance(), 0);
     t.like(await runJunoHere([...words, "--timeout", "120"]), { code: 0 });
     t.is(await book.balance(), 15, stderr);
-    const [undoing = []] = previewsIn((await books("undo", book.name, file, "--entries", "1-999999", ...bank)).stderr);
-    t.like(await runJunoHere([...undoing, "--timeout", "120"]), { code: 0 });
+    const undone = await books("undo", book.name, file, "--entries", "1-999999", ...bank);
+    const [undoing] = previewsIn(undone.stderr);
+    t.like(undoing === undefined ? undone : await runJunoHere([...undoing, "--timeout", "120"]), { code: 0 });
     t.is(await book.balance(), 0);
+  });
+}
+
+for (const [name, rows, balance] of [
+  [
+    "unknown titles",
+    "Date,Text,Receipts,Payments,Balance|@13,A,,48.00,52.00|@14,B,,10.00,42.00|@15,C,500.00,,542.00",
+    442,
+  ],
+  ["the same in the other order", "Date,Text,Payments,Receipts,Balance|@13,A,48.00,,52.00|@15,C,,500.00,552.00", 452],
+  ["unknown sides", `${balanced},Way|@13,A,5,105,X|@14,B,7,112,X|@15,C,3,109,Y`, 9],
+  ["positive charges", `${balanced}|03/04/2025,A,5,95|04/04/2025,B,7,88`, -12],
+  ["a card's debits, which raise its debt", "Date,Text,Debit,Credit,Balance|@13,A,48,,148|@15,C,,20,128", -28],
+] as const) {
+  test.serial(`the printed command has the direction of a file with balances and ${name}`, async (t) => {
+    const book = await openBook();
+    const { stderr } = await book.load(rows, ...bank);
+    t.regex(stderr, /may be wrong.* Compare .*\n.* --check\n$/);
+    t.like(await runJunoHere([...(previewsIn(stderr)[0] ?? []), "--timeout", "120"]), { code: 0 });
+    t.is(await book.balance(), balance, stderr);
+  });
+}
+
+test.serial("a balance that is read as a debt is quoted as the file has it", async (t) => {
+  const book = await openBook();
+  const charges = (rows: string) => book.load(`${balanced}|${rows}`, ...bank, "--money-in", "negative");
+  const quoting = (balance: number) =>
+    new RegExp(`gives ${balance}.00, read as a debt and so as -${balance}.00.*\n.*If it is no debt`);
+  t.regex((await charges("@13,A,5,105|@14,B,7,112")).stderr, quoting(112));
+  t.regex((await charges("@15,C,5,117|@16,D,7,124")).stderr, quoting(124));
+});
+
+/** The flags that read a file as 0.14 has, the flags that 0.14 needed for that, and those of the right reading. */
+const misread: Readonly<Record<string, readonly [rows: string, forced: string, given: string, right: string]>> = {
+  "a refund as a charge": [
+    "Datum;Text;Betrag;Belastung;Gutschrift|@13;Benzin;48;48;|@15;Laden;130;130;|@22;Laden;130;;130",
+    "--ignore 4 --ignore 5",
+    "--money-in negative",
+    "--column debit=4",
+  ],
+  "a foreign amount": [
+    "Datum;Text;Betrag;Originalwährung;Belastung;Gutschrift|@13;Benzin;48;EUR;48;|@15;Hotel;1300;NOK;113;",
+    "--ignore 4 --ignore 5 --ignore 6",
+    "--money-in negative",
+    "--column debit=5",
+  ],
+  "an amount before its conversion": [
+    "Date,Text,Billing Amount,Amount|@13,Fuel,-48,-48|@15,Hotel,-113,-1300",
+    "--ignore 3",
+    "--money-in positive",
+    "--column amount=3",
+  ],
+  "rent as income": [
+    `${plain},D/K|@13,Invoice 12,900,K|@15,Rent,700,D|@19,Invoice 14,350,K`,
+    "--ignore 4",
+    "--money-in positive",
+    "--column side=4 --money-in credit",
+  ],
+};
+
+for (const [name, [rows, forced, given, right]] of Object.entries(misread)) {
+  test.serial(`an import that has posted ${name} is undone with its own flags, and with no others`, async (t) => {
+    const book = await openBook();
+    const { file, code } = await book.load(rows, ...bank, ...`${forced} ${given}`.split(" "));
+    const wrong = await book.balance();
+    const undo = (flags: string) => books("undo", book.name, file, ...bank, ...flags.split(" "));
+    const refused = await undo(right);
+    t.regex(refused.stderr, /these flags read this row as .*, but the book has .* the flags that the import had/);
+    t.deepEqual([code, refused.code, await book.balance()], [0, 2, wrong]);
+    t.deepEqual([(await undo(given)).code, await book.balance()], [0, 0]);
+    t.like(await book.load(rows, ...bank, ...right.split(" ")), { code: 0 });
   });
 }
 

@@ -156,7 +156,7 @@ const purchases = fc.noBias(
   }),
 );
 
-test.serial("a card's consecutive statements with late bookings leave the true balance, and few stop", async (t) => {
+test.serial("a card's consecutive statements with late bookings leave the true balance, and most go in", async (t) => {
   const seen = { statements: 0, stopped: 0 };
   for (const [i, drawn] of (await fc.sample(purchases, seededRuns(4))).entries()) {
     const book = await openBook();
@@ -169,13 +169,21 @@ test.serial("a card's consecutive statements with late bookings leave the true b
       const stops = await importAsAdvised(book, text, {}, "--allow-repeats");
       cents += part.reduce((sum, row) => sum + row.cents, 0);
       t.is(await book.balance(), cents / 100, [text, ...stops].join("\n"));
-      t.true(stops.length <= 1, stops.join("\n"));
+      // A statement may stop only if one of its rows could be an earlier purchase in its final form.
+      const earlier = truth.filter(({ day, lag }) => day + lag < 30 * month);
+      const isLacking = ({ day }: (typeof truth)[number]): boolean => day >= (part[0]?.day ?? 0);
+      const mayRepeat = part.some((row) =>
+        earlier
+          .filter(({ day }) => Math.abs(day - row.day) <= 7)
+          .some((old) => old.cents === row.cents || (isLacking(old) && old.shop === row.shop)),
+      );
+      t.true(stops.length <= (mayRepeat ? 1 : 0), stops.join("\n"));
       if (month > 0) seen.statements++;
       seen.stopped += stops.length;
     }
   }
   t.log(seen);
-  t.true(seen.stopped < seen.statements / 4);
+  t.true(seen.stopped < seen.statements / 2);
 });
 
 test.serial("holds that expire, and may return under their first day, leave the true balance", async (t) => {

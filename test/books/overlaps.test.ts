@@ -63,6 +63,14 @@ const ordinary: Readonly<Record<string, readonly [earlier: Earlier, file: string
   "that next statement again": [[statement, nextStatement], nextStatement, -717],
   "a late purchase on the last statement's last day": [[statement], `${plain}|@15,Fuel,-60|@20,Tea,-1`, -714],
   "a purchase that is booked a week late": [[statement], `${ids}|d4x,@08,Fuel,-60|e5x,@20,Tea,-1`, -714],
+  "a late purchase, where all memos begin alike": [
+    [`${plain}|@01,Card payment Rent,-640|@15,Card payment Baker,-4`],
+    [
+      plain,
+      ...["Fuel", "Tea", "Bus", "Books", "Films"].map((shop, i) => `@${14 + i},Card payment ${shop},-1${i}`),
+    ].join("|"),
+    -704,
+  ],
   "a card's statement again": [[march], march, -65],
   "a beginning within a settled day": [
     [`${plain}|@03,Tea,-1|@03,Bus,-2|@10,Shop,-4`],
@@ -163,6 +171,27 @@ const doubtful: Readonly<Record<string, Doubtful>> = {
     /lacks these/,
     [`${ids}|d4x,@15,Chemist Main Street,-12|e5x,@20,Tea,-1`, -657, { stale: ["c3x"] }],
     [`${ids}|d4x,@15,Chemist Main Street,-12|e5x,@20,Tea,-1`, -666],
+  ],
+  "a changed amount a week later, and no payment in common": [
+    [statement],
+    /lacks these/,
+    [`${plain}|@15,Fuel,-60|@22,Chemist,-12`, -716, { stale: ["c3x"] }],
+    [`${plain}|@15,Fuel,-60|@22,Chemist,-12`, -725],
+  ],
+  "a changed amount and text, and no payment in common": [
+    [`${plain}|@01,Rent,-640|@15,PENDING BISTRO,-40`],
+    /lacks these/,
+    [`${plain}|@14,Fuel,-60|@15,SQ BISTRO LYON 4411,-46|@25,Tea,-1`, -747, { stale: ["BISTRO"] }],
+  ],
+  "a changed day and text, and no payment in common": [
+    [statement],
+    /lacks these/,
+    [`${plain}|@15,Fuel,-60|@17,Pharmacy,-9`, -713, { stale: ["c3x"] }],
+  ],
+  "a changed amount without a memo": [
+    [statement],
+    /lacks these/,
+    [`${plain}|@15,Fuel,-60|@17,,-12`, -716, { stale: ["c3x"] }],
   ],
   "an overlap whose days have all moved": [
     [statement],
@@ -286,6 +315,12 @@ test.serial(
       t.like(await book.load(file, ...bank, "--allow-similar"), { code: 2 }, file);
   },
 );
+
+test.serial("a statement that goes in names the imported payments that it lacks on its days", async (t) => {
+  const { code, stderr } = await (await bookWith([statement])).load(nextStatement, ...bank);
+  t.regex(stderr, /lacks these imported payments of its days. They stay .*\n {2}"b2x" .*\n {2}"c3x" /);
+  t.is(code, 0);
+});
 
 test.serial("after the advised reversal, both exports import again, also in a closed period", async (t) => {
   const book = await openBook();
