@@ -1,6 +1,8 @@
 /** `juno keys reclaim` and `keys revoke`: the admins set the policies of retired keys, whatever a thief has made of them. */
 
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { commandLine } from "../../config/juno-command.ts";
+import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
 import type { Change } from "../../wire/change.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
@@ -62,7 +64,9 @@ export function stolenIn(next: Configuration, { steps }: Change): readonly KeyHo
 /** Follows each change that has replaced a key without its consent. Until it succeeds, the exit code is `pending`. */
 export async function reclaimStolen(context: Context, flags: RoleFlags, holder: KeyHolder): Promise<void> {
   const { argument: name } = holder;
-  await keysReclaim.call(context, { ...flags, isQuiet: true }, name);
+  // By a key, since a client and an admin of an older cluster may share a name.
+  const [former = ""] = holder.former;
+  await keysReclaim.call(context, { ...flags, isQuiet: true }, bytesToHex(bytesOfText(former)));
   const { exitCode, stderr } = context.process;
   if (!exitCode)
     stderr.write(`The new key of ${name} now signs for its former keys, and their policies are replaced\n`);
