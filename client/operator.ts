@@ -73,6 +73,9 @@ export class Overtaken extends Error {}
 /** After a change was sent, f+1 validators refuse the key that asks them: the change may have retired it. */
 export class KeyRefused extends Error {}
 
+/** The usual wait of a survey, at `timeoutScale` 1. */
+export const surveyMs = 3000;
+
 const pollMs = 25;
 /** Between two requests to the same node, and between two sends of a change. */
 const askMs = 150;

@@ -4,9 +4,7 @@ import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { originIndexOf } from "../wire/genesis.ts";
 import { namelessKeys, withNamesFrom } from "../wire/removed-names.ts";
 import type { Genesis } from "../wire/types.ts";
-import { connectOperator, type OperatorOptions } from "./operator.ts";
-
-const surveyMs = 3000;
+import { connectOperator, type OperatorOptions, surveyMs } from "./operator.ts";
 
 /** Follows the changes from the genesis on. Stolen keys of former validators could forge those, so it takes only the names. */
 export async function withRemovedNames(

@@ -9,7 +9,7 @@ import { changersFrom, clientIdOf, standbyClientsFrom, validatorClientsFrom } fr
 import * as proto from "./gen/juno.ts";
 import { originIndexOf } from "./genesis.ts";
 import { quorumOf } from "./quorum.ts";
-import type { ClientId, Configuration, Digest, Genesis, NodeId, Point, Term } from "./types.ts";
+import type { ClientId, Configuration, Digest, Genesis, NodeId, Point, Retired, Term } from "./types.ts";
 
 /** Ids of nodes and admins are below this number in a cluster that can change. */
 export const memberIdsMax: number = standbyClientsFrom - changersFrom;
@@ -82,10 +82,8 @@ export function standbyClientOf(node: NodeId): ClientId {
   return (standbyClientsFrom + node) as ClientId;
 }
 
-type RetiredKey = Configuration["retired"][number];
-
 /** Sorts the keys of one member in the order in which it had them. */
-export function compareRetired(a: RetiredKey, b: RetiredKey): number {
+export function compareRetired(a: Retired, b: Retired): number {
   return a.lastIndex - b.lastIndex || (a.lostIndex ?? 0) - (b.lostIndex ?? 0);
 }
 

@@ -1,8 +1,6 @@
 /** Configurations that version 0.14 has stored lack the names of removed members. Their readers take the names from other configurations. */
 import { compareRetired } from "./configuration.ts";
-import type { Configuration } from "./types.ts";
-
-type Retired = Configuration["retired"][number];
+import type { Configuration, Retired } from "./types.ts";
 
 /** The last key of each removed client and admin whose name is missing. */
 export function namelessKeys({ clients, admins, retired }: Configuration): readonly Retired[] {

@@ -77,6 +77,7 @@ export type ElectionProof = Branded<proto.ElectionProof>;
 export type Endorsement = Branded<proto.Endorsement>;
 export type Genesis = proto.Genesis;
 export type Origin = proto.Origin;
+export type Retired = proto.Retired;
 export type Member = proto.Member;
 export type Configuration = proto.Configuration;
 export type ConfigurationProof = Branded<proto.ConfigurationProof>;

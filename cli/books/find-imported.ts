@@ -107,9 +107,7 @@ export async function findImported(
     await requireOneImport(job, flags, file, named(), reversed);
     return { ...all, postings: named };
   }
-  const reversedThere = reversed.filter(
-    (index) => index === undefined || (entries.first <= index && index <= entries.last),
-  );
+  const reversedThere = reversed.filter((index) => index === undefined || isWithin({ index }, entries));
   if (countOf(named()) + reversedThere.length >= (wanted ?? Number.POSITIVE_INFINITY))
     return { ...all, postings: named };
   if (!hasLog && wanted !== undefined)
@@ -276,7 +274,7 @@ function checkReading({ checked, mistakes }: FileJob, match: BankMatch, entries:
   }
 }
 
-function isWithin({ index }: JournalPosting, entries: Entries | undefined): boolean {
+function isWithin({ index }: Pick<JournalPosting, "index">, entries: Entries | undefined): boolean {
   return entries === undefined || (entries.first <= index && index <= entries.last);
 }
 

@@ -1,8 +1,9 @@
 /** Finds the policies that a member's retired keys may have set and that still hold, and names the commands that end them. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { showOutcome } from "../../client/shown-outcome.ts";
+import { hashOf } from "../../cluster/replica/changed-members.ts";
 import { commandLine } from "../../config/juno-command.ts";
-import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/codec/canonical.ts";
+import { bytesOfHex, encodePrincipal } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
 import { equal } from "../../hopper/run/compare.ts";
 import { consortium } from "../../hopper/run/consortium.ts";
@@ -12,7 +13,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { PolicyListing } from "../../state-machine/authority-listing.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
-import type { Checked, Configuration, Member } from "../../wire/types.ts";
+import type { Checked, Configuration } from "../../wire/types.ts";
 import type { Context } from "../context.ts";
 import type { Opened } from "../members/change/open-operator.ts";
 import { showCommand, showPrincipal } from "./show-command.ts";
@@ -29,8 +30,6 @@ export type KeyHolder = {
   readonly present: string | undefined;
   readonly former: ReadonlySet<string>;
 };
-
-const hashOf = ({ publicKey }: Pick<Member, "publicKey">): string => textOfBytes(sha256(publicKey));
 
 export function holderOf({ clients, admins, retired }: Configuration, role: string, id: number): KeyHolder {
   const member = (role === "client" ? clients : admins).find((one) => one.id === id);

@@ -4,11 +4,12 @@ import { type NamedMember, ownSignerOf } from "../../hopper/json/member-names.ts
 import { bytesOfHex, bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { equal } from "../../hopper/run/compare.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
+import { keyPrincipal } from "../../state-machine/change-members.ts";
 import type { PlainCommand } from "../../state-machine/contract-command.ts";
 
 /** `key` is written `key:HASH`. */
 export function principalOfText(key: string): Data {
-  return [principal.key, { bytes: bytesOfHex(key.slice("key:".length)) }];
+  return keyPrincipal(bytesOfHex(key.slice("key:".length)));
 }
 
 /** A key that is its own policy signs for itself again. A replaced key signs nothing, so that would lock its member out. */

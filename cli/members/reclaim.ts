@@ -4,6 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { commandLine } from "../../config/juno-command.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
+import { keyPrincipal } from "../../state-machine/change-members.ts";
 import type { Change } from "../../wire/change.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -43,9 +44,9 @@ export function grantsToReclaim({ index }: Configuration, holder: KeyHolder): Ch
       ok: false,
       reason: `${argument} has no former key. First: ${commandLine("keys", "rotate", argument, "--stolen")}`,
     };
-  const policy: Data = [principal.key, { bytes: present }];
+  const policy = keyPrincipal(present);
   const grants = [...former].map(
-    (bytes, i): Grant => ({ who: [principal.key, { bytes }], policy, name: `reclaim-${index}-${i + 1}` }),
+    (bytes, i): Grant => ({ who: keyPrincipal(bytes), policy, name: `reclaim-${index}-${i + 1}` }),
   );
   return { ok: true, value: grants };
 }
@@ -111,7 +112,7 @@ export async function keysRevoke(this: Context, flags: RoleFlags, given: string)
     if (open.length === 0) this.process.stderr.write("no policy of its retired keys is left for the admins to end\n");
     const { present } = holder.value;
     const grants = open.map(({ who }, i): Grant => {
-      const ofKey: Data = present === undefined ? who : [principal.key, { bytes: present }];
+      const ofKey: Data = present === undefined ? who : keyPrincipal(present);
       const policy: Data = who[0] === principal.key ? ofKey : [principal.atLeast, 1, { items: [] }];
       return { who, policy, name: `revoke-${i + 1}` };
     });

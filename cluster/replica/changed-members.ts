@@ -35,8 +35,13 @@ export function keysReplaced(before: Configuration, { client, payload }: ChangeC
     const { role, member } = step.value;
     const old = groupOf(before, role).find(({ id }) => id === member?.id);
     if (old === undefined || member === undefined || sameBytes(old.publicKey, member.publicKey)) return [];
-    return [{ from: textOfBytes(sha256(old.publicKey)), to: textOfBytes(sha256(member.publicKey)) }];
+    return [{ from: hashOf(old), to: hashOf(member) }];
   });
+}
+
+/** A key as the state machine has it: its SHA-256, as a string of 32 characters below 256. */
+export function hashOf({ publicKey }: { readonly publicKey: Uint8Array }): string {
+  return textOfBytes(sha256(publicKey));
 }
 
 function groupOf({ validators, standbys, clients, admins }: Configuration, role: string): Configuration["clients"] {

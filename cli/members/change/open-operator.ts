@@ -8,6 +8,7 @@ import {
   type OperatorOptions,
   type Signer,
   type Survey,
+  surveyMs,
 } from "../../../client/operator.ts";
 import { withRemovedNames } from "../../../client/with-removed-names.ts";
 import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
@@ -61,7 +62,6 @@ export type Opened = {
   readonly connectReader: (trust?: number) => Promise<JunoClient>;
 };
 
-const surveyMs = 3000;
 const allNodesMs = 10_000;
 /** A folder may have many clients. */
 const signersMax = 8;

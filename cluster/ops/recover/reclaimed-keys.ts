@@ -5,14 +5,13 @@
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { commandLine } from "../../../config/juno-command.ts";
-import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { type Bytes, type Data, principal } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { KeyChange } from "../../../state-machine/change-members.ts";
 import { compareRetired } from "../../../wire/configuration.ts";
-import type { Configuration, Member } from "../../../wire/types.ts";
+import type { Configuration, Member, Retired } from "../../../wire/types.ts";
+import { hashOf } from "../../replica/changed-members.ts";
 
-type Retired = Configuration["retired"][number];
 type Successor = Pick<Configuration, "clients" | "admins" | "retired">;
 
 export type OldState = {
@@ -88,8 +87,4 @@ export function reclaimedKeys(successor: Successor): readonly KeyChange[] {
 
 function memberOf({ clients, admins }: Successor, { role, id }: Retired): Member | undefined {
   return (role === "client" ? clients : admins).find((member) => member.id === id);
-}
-
-function hashOf({ publicKey }: Pick<Member, "publicKey">): string {
-  return textOfBytes(sha256(publicKey));
 }

@@ -3,7 +3,14 @@
 import { adminName, nodeName } from "../../../config/files/cluster-layout.ts";
 import { flawOfName } from "../../../config/files/member-name.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
-import { type Configuration, compareBytes, type Genesis, type LogIndex, type Member } from "../../../wire/types.ts";
+import {
+  type Configuration,
+  compareBytes,
+  type Genesis,
+  type LogIndex,
+  type Member,
+  type Retired,
+} from "../../../wire/types.ts";
 
 export type MemberChoices = {
   readonly nodes: number;
@@ -65,8 +72,6 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
   const { warnings, ...named } = withFolderNames(validators, { clients, admins }, retired);
   return { members: { validators, ...named, ...(threshold === 0 ? {} : { threshold }) }, retired, keys, warnings };
 }
-
-type Retired = Configuration["retired"][number];
 
 function endingAt(index: LogIndex, key: Retired): Retired {
   if (key.lastIndex <= index) return key;
