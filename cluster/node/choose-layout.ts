@@ -11,7 +11,7 @@ import type { NodeConfig } from "../../config/node-config.ts";
 import { usableBytes, usableProcessors } from "../../config/processors.ts";
 import { sharedProcessors, sharingClause } from "../../config/shared-processors.ts";
 import { countOnThisMachine } from "../../config/this-machine.ts";
-import { hadLongCommands } from "../threads/long-commands.ts";
+import { hadLongCommands } from "../threads/applier/long-commands.ts";
 import { measureSyncMs } from "./sync-time.ts";
 
 /** What the choice depends on. */

@@ -16,12 +16,12 @@ import { readThreadTimes } from "./thread-times.ts";
 type Host = (boot: Boot) => Control | Promise<Control>;
 
 const hosts: { readonly [Name in ActorName]: () => Promise<{ host: Host }> } = {
-  receiver: () => import("./receiver-host.ts"),
-  consensus: () => import("./consensus-host.ts"),
-  log: () => import("./log-host.ts"),
+  receiver: () => import("./receiver/receiver-host.ts"),
+  consensus: () => import("./consensus/consensus-host.ts"),
+  log: () => import("./log/log-host.ts"),
   "commit-tracker": () => import("./commit-tracker-host.ts"),
-  applier: () => import("./applier-host.ts"),
-  sender: () => import("./sender-host.ts"),
+  applier: () => import("./applier/applier-host.ts"),
+  sender: () => import("./sender/sender-host.ts"),
 };
 
 const deferOf = (actor: ActorName): typeof runSoon => (mayBlock.has(actor) ? runSlow : runSoon);

@@ -4,9 +4,9 @@
  */
 import type { Engine, EngineName } from "../../pools/engine.ts";
 import type { VerifierPool } from "../../pools/piscina-verifier.ts";
-import type { ReaderThread } from "./reader-link.ts";
-import type { SignedThreads } from "./signed-pool.ts";
-import type { UpkeepQueue } from "./upkeep-queue.ts";
+import type { SignedThreads } from "./applier/signed-pool.ts";
+import type { UpkeepQueue } from "./log/upkeep-queue.ts";
+import type { ReaderThread } from "./receiver/reader-link.ts";
 
 export type SharedParts = {
   /** The first part of the names of further threads. */

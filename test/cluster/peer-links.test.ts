@@ -7,7 +7,7 @@ import {
   followConfiguration,
   transmit,
   validatorLinks,
-} from "../../cluster/threads/peer-links.ts";
+} from "../../cluster/threads/sender/peer-links.ts";
 import { listen } from "../../transport/listener.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { NodeId } from "../../wire/types.ts";

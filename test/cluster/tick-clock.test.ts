@@ -1,5 +1,5 @@
 import test from "ava";
-import { startClock, stopClock, whileAwake } from "../../cluster/threads/tick-clock.ts";
+import { startClock, stopClock, whileAwake } from "../../cluster/threads/consensus/tick-clock.ts";
 import { ownClock } from "../own-clock.ts";
 
 test.serial("a sleeping clock delivers its ticks before an event, then ticks singly while there is work", async (t) => {

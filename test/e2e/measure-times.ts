@@ -9,7 +9,7 @@ import { payloadOf, transferCall } from "../../bench/harness/money-accounts.ts";
 import { createRandom } from "../../bench/harness/random.ts";
 import { startBenchMachine, startMoneyMachine } from "../../bench/parts/bench-machine.ts";
 import { benchPayload } from "../../bench/parts/signed-commands.ts";
-import { startHasher } from "../../cluster/threads/start-hasher.ts";
+import { startHasher } from "../../cluster/threads/applier/start-hasher.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { echoMachine, idleIo } from "../actors/echo-machine.ts";

@@ -19,7 +19,7 @@ function parseRow(line: string): Row {
 
 function timerOfSetting(name: string): Timer {
   const setting = new Map(Object.entries(nodeKeys.consensus.settings)).get(name);
-  const isScaled = read("../../cluster/threads/consensus-host.ts").includes(`scaled(setup.${name}`);
+  const isScaled = read("../../cluster/threads/consensus/consensus-host.ts").includes(`scaled(setup.${name}`);
   return { ms: [setting?.fallback].flat().map(Number), isScaled };
 }
 

@@ -45,7 +45,7 @@ test.serial("an audit counts the last commands, even if the node's stop loses th
   const losing = {
     name: "stop-loses-held-writes",
     breaks: "an orderly stop stores all commits",
-    file: "cluster/threads/consensus-host.ts",
+    file: "cluster/threads/consensus/consensus-host.ts",
     find: "...releaseHeld(state)",
     replace: "",
   };

@@ -208,7 +208,9 @@ test.serial("a node with a wrong configuration is left out, and its neighbours r
 async function withFaultySender(name: string, find: string, fault: string): Promise<Record<string, string>> {
   const replace = `${find} if (self === 1) { ${fault} }`;
   return importing(
-    await writeMutatedActors([{ name, breaks: "a sender", file: "cluster/threads/sender-host.ts", find, replace }]),
+    await writeMutatedActors([
+      { name, breaks: "a sender", file: "cluster/threads/sender/sender-host.ts", find, replace },
+    ]),
   );
 }
 

@@ -11,7 +11,7 @@ import {
   recentRoot,
 } from "../../actors/applier/recent-tree.ts";
 import { recentLeaves } from "../../actors/applier/tree-nodes.ts";
-import { startHasher } from "../../cluster/threads/start-hasher.ts";
+import { startHasher } from "../../cluster/threads/applier/start-hasher.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type NodeAt, outcomeLeaf, pathAt, rootAt, rootOfPath } from "../../wire/outcome-tree.ts";
 import { eventually } from "../eventually.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "ava";
 import { chooseLayout, type Place, placeOf } from "../../../cluster/node/choose-layout.ts";
 import { layoutLine } from "../../../cluster/ops/launch/layout-line.ts";
-import { watchLongCommands } from "../../../cluster/threads/long-commands.ts";
+import { watchLongCommands } from "../../../cluster/threads/applier/long-commands.ts";
 import type { Layout } from "../../../config/layouts.ts";
 import { nodeDefaults } from "../../../config/node-config.ts";
 import { temporaryFolder } from "../temporary-folder.ts";

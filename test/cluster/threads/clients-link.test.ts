@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import type { FrameRun } from "../../../actors/receiver/command-run.ts";
-import { type ClientsLink, startClientsThread } from "../../../cluster/threads/clients-link.ts";
+import { type ClientsLink, startClientsThread } from "../../../cluster/threads/receiver/clients-link.ts";
 import {
   aheadMax,
   connectionAheadMax,
@@ -14,8 +14,8 @@ import {
   unwrittenBytesMax,
   viewedBytesMax,
   viewsMax,
-} from "../../../cluster/threads/clients-protocol.ts";
-import { type Incoming, isOfClient } from "../../../cluster/threads/receiver-connections.ts";
+} from "../../../cluster/threads/receiver/clients-protocol.ts";
+import { type Incoming, isOfClient } from "../../../cluster/threads/receiver/receiver-connections.ts";
 import { createFrameReader, encodeFrames } from "../../../transport/frame.ts";
 import { encodeHello } from "../../../transport/hello.ts";
 import { frameBytesMax } from "../../../wire/limits.ts";

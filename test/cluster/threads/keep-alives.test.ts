@@ -6,7 +6,7 @@ import {
   endKeepAlives,
   markRead,
   markWritten,
-} from "../../../cluster/threads/keep-alives.ts";
+} from "../../../cluster/threads/receiver/keep-alives.ts";
 import fc from "../../properties.ts";
 
 const withinMs = 20;

@@ -2,7 +2,7 @@
 import test from "ava";
 import type { Post } from "../../../actors/mailbox.ts";
 import { createHistogram, durationsOf, observe } from "../../../cluster/status/histogram.ts";
-import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit-times.ts";
+import { createCommitTimes, watchCommits } from "../../../cluster/threads/consensus/commit-times.ts";
 import { clearQueue, createQueueTimes, watchQueue } from "../../../cluster/threads/queue-times.ts";
 
 // Only where a segment ends is looked at.

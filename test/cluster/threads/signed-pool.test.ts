@@ -8,7 +8,7 @@ import {
   holdsBack,
   type SignedPool,
   verifiedIn,
-} from "../../../cluster/threads/signed-pool.ts";
+} from "../../../cluster/threads/applier/signed-pool.ts";
 import { createRequestWindow, mark } from "../../../consensus/request-window.ts";
 import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import type { EngineName } from "../../../pools/engine.ts";

@@ -1,7 +1,7 @@
 /** When a validator reports that commands wait and nothing commits. */
 import test from "ava";
 import { createStallWatch } from "../../../cluster/status/stall.ts";
-import { stallFacts, watchStall } from "../../../cluster/threads/stall-watch.ts";
+import { stallFacts, watchStall } from "../../../cluster/threads/consensus/stall-watch.ts";
 import { step } from "../../../consensus/step.ts";
 import { lastHash } from "../../../consensus/tail.ts";
 import { append, certificate, commands, core, proof } from "../../consensus/bench.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import { createUpkeepQueue, runUpkeep } from "../../../cluster/threads/upkeep-queue.ts";
+import { createUpkeepQueue, runUpkeep } from "../../../cluster/threads/log/upkeep-queue.ts";
 import type { Digest, LogIndex } from "../../../wire/types.ts";
 
 test("a node that stops waits for no neighbour's job, and its own job does not block theirs", async (t) => {

@@ -7,14 +7,14 @@
  * Rule  one message of frames is on its way at a time, and the next one gathers meanwhile
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { Packer, postPacked, Unpacker } from "../../actors/runtime/packer.ts";
-import { because } from "../../config/files/because.ts";
-import { nameThread } from "../../pools/name-thread.ts";
-import { formatAddress } from "../../transport/address.ts";
-import { runAtEnd } from "../../transport/turn.ts";
-import { slabPiece } from "../../wire/slab.ts";
-import type { Checked } from "../../wire/types.ts";
-import type { NodeSetup } from "./boot.ts";
+import { Packer, postPacked, Unpacker } from "../../../actors/runtime/packer.ts";
+import { because } from "../../../config/files/because.ts";
+import { nameThread } from "../../../pools/name-thread.ts";
+import { formatAddress } from "../../../transport/address.ts";
+import { runAtEnd } from "../../../transport/turn.ts";
+import { slabPiece } from "../../../wire/slab.ts";
+import type { Checked } from "../../../wire/types.ts";
+import type { NodeSetup } from "../boot.ts";
 import {
   aheadMax,
   connectionAheadMax,

@@ -8,19 +8,19 @@
  */
 import { extname } from "node:path";
 import type { Piscina } from "piscina";
-import { charge } from "../../actors/applier/time-spent.ts";
-import type { State as Applier, Mail } from "../../actors/applier.ts";
-import { because } from "../../config/files/because.ts";
-import { standingOf } from "../../consensus/request-window.ts";
-import { countPoolThreads, countTask } from "../../pools/pool-times.ts";
-import { createThreadPool } from "../../pools/thread-pool.ts";
-import { beginsSigned } from "../../state-machine/contract-command.ts";
-import type { Verified } from "../../state-machine/signed-command.ts";
-import { runSlow } from "../../transport/turn.ts";
-import type { Entries, Segment } from "../../wire/entries.ts";
-import type { ClientId, RequestId } from "../../wire/types.ts";
-import type { NodeSetup } from "./boot.ts";
-import { sharedPart } from "./shared-parts.ts";
+import { charge } from "../../../actors/applier/time-spent.ts";
+import type { State as Applier, Mail } from "../../../actors/applier.ts";
+import { because } from "../../../config/files/because.ts";
+import { standingOf } from "../../../consensus/request-window.ts";
+import { countPoolThreads, countTask } from "../../../pools/pool-times.ts";
+import { createThreadPool } from "../../../pools/thread-pool.ts";
+import { beginsSigned } from "../../../state-machine/contract-command.ts";
+import type { Verified } from "../../../state-machine/signed-command.ts";
+import { runSlow } from "../../../transport/turn.ts";
+import type { Entries, Segment } from "../../../wire/entries.ts";
+import type { ClientId, RequestId } from "../../../wire/types.ts";
+import type { NodeSetup } from "../boot.ts";
+import { sharedPart } from "../shared-parts.ts";
 import type { SignedReply, SignedTask, SignedWorkerData } from "./signed-thread.ts";
 
 /** Threads, and the pools of the nodes that use them. */

@@ -1,9 +1,9 @@
 /** Measures for how long commands wait at a validator while it commits nothing. No model of the links foresees every fault. */
-import { isActive } from "../../consensus/change.ts";
-import { applierIsBehind } from "../../consensus/pacing/backlog.ts";
-import { commitIndexOf, hasUncommittedWork, type State } from "../../consensus/state.ts";
-import type { NodeStatus } from "../status/node-status.ts";
-import { countWait, type StallWatch, stalledMsOf } from "../status/stall.ts";
+import { isActive } from "../../../consensus/change.ts";
+import { applierIsBehind } from "../../../consensus/pacing/backlog.ts";
+import { commitIndexOf, hasUncommittedWork, type State } from "../../../consensus/state.ts";
+import type { NodeStatus } from "../../status/node-status.ts";
+import { countWait, type StallWatch, stalledMsOf } from "../../status/stall.ts";
 
 /** To be called after `ticks` ticks of the core. */
 export function watchStall(watch: StallWatch, core: State, ticks: number, nowMs: number): void {

@@ -2,13 +2,13 @@
 
 import { extname } from "node:path";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
-import { keyOf, type Mail, type Question } from "../../actors/reader.ts";
-import { threadOptions } from "../../pools/thread-options.ts";
-import { stuckMs } from "../http/limits.ts";
-import type { ReportHealth } from "../status/node-parts.ts";
-import { stopDamaged } from "./history-check.ts";
+import { keyOf, type Mail, type Question } from "../../../actors/reader.ts";
+import { threadOptions } from "../../../pools/thread-options.ts";
+import { stuckMs } from "../../http/limits.ts";
+import type { ReportHealth } from "../../status/node-parts.ts";
+import { stopDamaged } from "../log/history-check.ts";
+import type { SharedParts } from "../shared-parts.ts";
 import type { FromReader, ReaderBoot, ReaderSetup } from "./reader-thread.ts";
-import type { SharedParts } from "./shared-parts.ts";
 
 /** The thread of all readers of a process, and the functions that report its failure. */
 export type ReaderThread = { readonly worker: Worker; readonly onError: Set<(error: Error) => void> };

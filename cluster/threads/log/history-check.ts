@@ -6,14 +6,14 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { because } from "../../config/files/because.ts";
-import { restoreAdvice } from "../../ledger/sqlite.ts";
-import type { History } from "../../ledger/store/check-history.ts";
-import type { Flaw, LogEnd } from "../../ledger/store/check-log.ts";
-import type { Store } from "../../ledger/store/store.ts";
-import { keptCheckpoints } from "../replica/checkpoint-files.ts";
-import { healthReporter } from "../status/node-parts.ts";
-import type { NodeSetup, Note } from "./boot.ts";
+import { because } from "../../../config/files/because.ts";
+import { restoreAdvice } from "../../../ledger/sqlite.ts";
+import type { History } from "../../../ledger/store/check-history.ts";
+import type { Flaw, LogEnd } from "../../../ledger/store/check-log.ts";
+import type { Store } from "../../../ledger/store/store.ts";
+import { keptCheckpoints } from "../../replica/checkpoint-files.ts";
+import { healthReporter } from "../../status/node-parts.ts";
+import type { NodeSetup, Note } from "../boot.ts";
 import { runUpkeep, type UpkeepQueue } from "./upkeep-queue.ts";
 
 type Setup = Pick<NodeSetup, "name" | "dataFolder" | "storeFile">;

@@ -4,14 +4,14 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { because } from "../../config/files/because.ts";
-import { prunePoint } from "../../consensus/catch-up/log-base.ts";
-import type { Store } from "../../ledger/store/store.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import { keptCheckpoints } from "../replica/checkpoint-files.ts";
-import { healthReporter } from "../status/node-parts.ts";
+import { because } from "../../../config/files/because.ts";
+import { prunePoint } from "../../../consensus/catch-up/log-base.ts";
+import type { Store } from "../../../ledger/store/store.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { keptCheckpoints } from "../../replica/checkpoint-files.ts";
+import { healthReporter } from "../../status/node-parts.ts";
+import type { NodeSetup, Note } from "../boot.ts";
 import { archiveFolderOf } from "./archive-folder.ts";
-import type { NodeSetup, Note } from "./boot.ts";
 import { runUpkeep, type UpkeepQueue } from "./upkeep-queue.ts";
 
 type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries" | "archiveFolder">;

@@ -1,5 +1,5 @@
 /** Notices checkpoints that fail without an error: the disk hangs, or too few validators report a state at the same index. */
-import type { ReportHealth } from "../status/node-parts.ts";
+import type { ReportHealth } from "../../status/node-parts.ts";
 
 export type CheckpointWatch = {
   readonly report: ReportHealth;

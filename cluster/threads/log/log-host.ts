@@ -1,27 +1,27 @@
 /** Runs the log, with its SQLite file. */
 
-import { receive, type State, start } from "../../actors/log.ts";
-import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/runtime/shell.ts";
-import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
-import { archiveAll } from "../../ledger/backup/archive.ts";
-import { openStore, type Store } from "../../ledger/store/store.ts";
-import { loadEngine } from "../../pools/engine.ts";
-import { sharedMemory } from "../../pools/shared-memory.ts";
-import { expectedWorkIn } from "../../state-machine/expected-work.ts";
-import { committedPoint, type Write } from "../../wire/durable.ts";
-import { lastOf } from "../../wire/entries.ts";
-import { decodeGenesis } from "../../wire/genesis.ts";
-import { commandsPerMessageMax } from "../../wire/limits.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import type { Reached } from "../files/reached.ts";
-import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
+import { receive, type State, start } from "../../../actors/log.ts";
+import type { Mailbox } from "../../../actors/mailbox.ts";
+import { runShell } from "../../../actors/runtime/shell.ts";
+import { writeOfSnapshot } from "../../../consensus/catch-up/log-base.ts";
+import { archiveAll } from "../../../ledger/backup/archive.ts";
+import { openStore, type Store } from "../../../ledger/store/store.ts";
+import { loadEngine } from "../../../pools/engine.ts";
+import { sharedMemory } from "../../../pools/shared-memory.ts";
+import { expectedWorkIn } from "../../../state-machine/expected-work.ts";
+import { committedPoint, type Write } from "../../../wire/durable.ts";
+import { lastOf } from "../../../wire/entries.ts";
+import { decodeGenesis } from "../../../wire/genesis.ts";
+import { commandsPerMessageMax } from "../../../wire/limits.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import type { Reached } from "../../files/reached.ts";
+import { createHistogram, durationsOf, type Histogram, observe } from "../../status/histogram.ts";
+import type { Boot, LogControl, Note } from "../boot.ts";
+import { sharedPart } from "../shared-parts.ts";
 import { addAccused, storedAccused } from "./accused.ts";
 import { archiveFolderOf } from "./archive-folder.ts";
-import type { Boot, LogControl, Note } from "./boot.ts";
 import { loadFromCheckpoint, startHistoryCheck } from "./history-check.ts";
 import { startPruning } from "./pruning.ts";
-import { sharedPart } from "./shared-parts.ts";
 import { createUpkeepQueue } from "./upkeep-queue.ts";
 
 /**

@@ -1,23 +1,23 @@
 /** Runs catching up on the thread of consensus. */
 
-import type { State as Consensus } from "../../actors/consensus.ts";
-import { ownCommand } from "../../actors/receiver/own-command.ts";
-import type { Shell } from "../../actors/runtime/shell.ts";
-import { type Standing, sessionOf, standingOf } from "../../consensus/catch-up/catch-up.ts";
-import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";
-import { sharedMemory } from "../../pools/shared-memory.ts";
-import { commandWriter } from "../../wire/command-writer.ts";
-import type { LogIndex } from "../../wire/types.ts";
+import type { State as Consensus } from "../../../actors/consensus.ts";
+import { ownCommand } from "../../../actors/receiver/own-command.ts";
+import type { Shell } from "../../../actors/runtime/shell.ts";
+import { type Standing, sessionOf, standingOf } from "../../../consensus/catch-up/catch-up.ts";
+import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../../consensus/catch-up/node.ts";
+import { sharedMemory } from "../../../pools/shared-memory.ts";
+import { commandWriter } from "../../../wire/command-writer.ts";
+import type { LogIndex } from "../../../wire/types.ts";
 import {
   carryOut,
   catchUpConfig,
   closeCatchUpHost,
   type HostOptions,
   openCatchUpHost,
-} from "../replica/catch-up-host.ts";
-import { healthReporter } from "../status/node-parts.ts";
-import type { Boot } from "./boot.ts";
-import { askerOf } from "./node-asker.ts";
+} from "../../replica/catch-up-host.ts";
+import { healthReporter } from "../../status/node-parts.ts";
+import type { Boot } from "../boot.ts";
+import { askerOf } from "../node-asker.ts";
 
 export type RunningCatchUp = {
   readonly tick: (consensus: Consensus) => void;

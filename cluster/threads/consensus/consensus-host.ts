@@ -1,24 +1,24 @@
 /** Runs consensus, with a clock. */
 
 import { getHeapStatistics } from "node:v8";
-import { describe, quietTicks, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
-import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/runtime/shell.ts";
-import type { Forgotten } from "../../consensus/rolled-back.ts";
-import type { Config as CoreConfig } from "../../consensus/state.ts";
-import { createEntryChain } from "../../pools/entry-chain.ts";
-import { publicKeyOf } from "../../pools/public-key.ts";
-import { sha256 } from "../../pools/sha256.ts";
-import { sharedMemory } from "../../pools/shared-memory.ts";
-import { expectedWorkIn } from "../../state-machine/expected-work.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import { markOldStore } from "../files/old-store.ts";
-import { durationsOf } from "../status/histogram.ts";
-import { createStallWatch } from "../status/stall.ts";
-import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
+import { describe, quietTicks, receive, releaseHeld, type State, start } from "../../../actors/consensus.ts";
+import type { Mailbox } from "../../../actors/mailbox.ts";
+import { runShell } from "../../../actors/runtime/shell.ts";
+import type { Forgotten } from "../../../consensus/rolled-back.ts";
+import type { Config as CoreConfig } from "../../../consensus/state.ts";
+import { createEntryChain } from "../../../pools/entry-chain.ts";
+import { publicKeyOf } from "../../../pools/public-key.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { sharedMemory } from "../../../pools/shared-memory.ts";
+import { expectedWorkIn } from "../../../state-machine/expected-work.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { markOldStore } from "../../files/old-store.ts";
+import { durationsOf } from "../../status/histogram.ts";
+import { createStallWatch } from "../../status/stall.ts";
+import type { Boot, ConsensusControl, NodeSetup } from "../boot.ts";
+import { clearQueue, createQueueTimes, watchQueue } from "../queue-times.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
-import { clearQueue, createQueueTimes, watchQueue } from "./queue-times.ts";
 import { stallFacts, watchStall } from "./stall-watch.ts";
 import { startClock, stopClock, type TickClock, whileAwake } from "./tick-clock.ts";
 

@@ -1,5 +1,5 @@
 /** The messages between the receiver (clients-link.ts) and the thread of the clients' sockets (clients-thread.ts), and their limits. */
-import { frameBytesMax } from "../../wire/limits.ts";
+import { frameBytesMax } from "../../../wire/limits.ts";
 
 /**
  * Each message is one piece of a `Packer`: a series of a kind, a connection, and the kind's own part.

@@ -1,14 +1,14 @@
 /** Sends a validator's reports of its clock and its state, from a timer on the applier's thread. */
 import { uptime } from "node:os";
-import { createStatements, nextTickMs, statementsMs, tickStatements } from "../../actors/applier/statements.ts";
-import type { Post } from "../../actors/mailbox.ts";
-import { commandWriter } from "../../wire/command-writer.ts";
-import { clientIdOf } from "../../wire/commanders.ts";
-import type { OpenApplier } from "../replica/open-applier.ts";
-import { clockWarning } from "../status/clock-warning.ts";
-import type { NodeSetup } from "./boot.ts";
+import { createStatements, nextTickMs, statementsMs, tickStatements } from "../../../actors/applier/statements.ts";
+import type { Post } from "../../../actors/mailbox.ts";
+import { commandWriter } from "../../../wire/command-writer.ts";
+import { clientIdOf } from "../../../wire/commanders.ts";
+import type { OpenApplier } from "../../replica/open-applier.ts";
+import { clockWarning } from "../../status/clock-warning.ts";
+import type { NodeSetup } from "../boot.ts";
+import { askerOf } from "../node-asker.ts";
 import { createTimer, type Timer } from "./earliest-timer.ts";
-import { askerOf } from "./node-asker.ts";
 
 export type ValidatorReports = {
   readonly setup: NodeSetup;

@@ -4,9 +4,9 @@
  */
 import { extname } from "node:path";
 import type { Remote } from "comlink";
-import { startCalledThread } from "../../pools/called-thread.ts";
-import { callOnDemand, endThread, type OnDemandThread } from "../../pools/on-demand-thread.ts";
-import { unlessAborted } from "../../pools/unless-aborted.ts";
+import { startCalledThread } from "../../../pools/called-thread.ts";
+import { callOnDemand, endThread, type OnDemandThread } from "../../../pools/on-demand-thread.ts";
+import { unlessAborted } from "../../../pools/unless-aborted.ts";
 import type { UpkeepJobs } from "./upkeep-thread.ts";
 
 export type UpkeepQueue = OnDemandThread<UpkeepJobs> & {

@@ -3,18 +3,18 @@
  * in the configuration, which is tried while nobody answers there: the node may have moved.
  */
 
-import type { Bulk } from "../../actors/sender/bulk.ts";
-import { because } from "../../config/files/because.ts";
-import { idleCheckMs } from "../../config/links.ts";
-import { addressAt, parseAddress } from "../../transport/address.ts";
-import { type Dialer, dial } from "../../transport/dialer.ts";
-import { connectMs, type DialerConfig } from "../../transport/dialer-connections.ts";
-import { removedNodes } from "../../wire/configuration.ts";
-import { frameBytesMax } from "../../wire/limits.ts";
-import type { Configuration, NodeId } from "../../wire/types.ts";
-import type { ReportHealth } from "../status/node-parts.ts";
-import type { PeerStatus } from "../status/node-status.ts";
-import type { NodeSetup } from "./boot.ts";
+import type { Bulk } from "../../../actors/sender/bulk.ts";
+import { because } from "../../../config/files/because.ts";
+import { idleCheckMs } from "../../../config/links.ts";
+import { addressAt, parseAddress } from "../../../transport/address.ts";
+import { type Dialer, dial } from "../../../transport/dialer.ts";
+import { connectMs, type DialerConfig } from "../../../transport/dialer-connections.ts";
+import { removedNodes } from "../../../wire/configuration.ts";
+import { frameBytesMax } from "../../../wire/limits.ts";
+import type { Configuration, NodeId } from "../../../wire/types.ts";
+import type { ReportHealth } from "../../status/node-parts.ts";
+import type { PeerStatus } from "../../status/node-status.ts";
+import type { NodeSetup } from "../boot.ts";
 
 type Link = {
   readonly url: string;

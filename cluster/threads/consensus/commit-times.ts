@@ -1,7 +1,7 @@
 /** Measures how long log entries take from this node's log to their commit, from the messages that consensus sends. */
-import type { Post } from "../../actors/mailbox.ts";
-import { lastOf } from "../../wire/entries.ts";
-import { createHistogram, type Histogram, observe } from "../status/histogram.ts";
+import type { Post } from "../../../actors/mailbox.ts";
+import { lastOf } from "../../../wire/entries.ts";
+import { createHistogram, type Histogram, observe } from "../../status/histogram.ts";
 
 type CommitTimes = {
   readonly histogram: Histogram;

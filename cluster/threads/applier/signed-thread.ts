@@ -6,14 +6,14 @@
  */
 
 import { threadId, workerData } from "node:worker_threads";
-import { type EngineName, loadEngine } from "../../pools/engine.ts";
-import { nameThread } from "../../pools/name-thread.ts";
-import type { TaskTime } from "../../pools/pool-times.ts";
-import { verifyUnderAnyKey } from "../../pools/public-key.ts";
-import { sha256 } from "../../pools/sha256.ts";
-import { countSharedIn } from "../../pools/shared-memory.ts";
-import { type Verified, verifyCommand } from "../../state-machine/signed-command.ts";
-import { payloadAt, type Segment } from "../../wire/entries.ts";
+import { type EngineName, loadEngine } from "../../../pools/engine.ts";
+import { nameThread } from "../../../pools/name-thread.ts";
+import type { TaskTime } from "../../../pools/pool-times.ts";
+import { verifyUnderAnyKey } from "../../../pools/public-key.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { countSharedIn } from "../../../pools/shared-memory.ts";
+import { type Verified, verifyCommand } from "../../../state-machine/signed-command.ts";
+import { payloadAt, type Segment } from "../../../wire/entries.ts";
 
 export type SignedWorkerData = { readonly engine: EngineName; readonly cluster: Uint8Array; readonly name: string };
 

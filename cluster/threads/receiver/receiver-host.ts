@@ -1,31 +1,32 @@
 /** Runs the receiver, with both listeners and the verifier pool. */
 
-import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import type { LaneName } from "../../actors/receiver/admission.ts";
-import { admitRun, type FrameRun } from "../../actors/receiver/command-run.ts";
-import { membersOf } from "../../actors/receiver/members.ts";
-import { intervalMs } from "../../actors/receiver/repeats.ts";
-import { describe, type Io, receive, type State, start } from "../../actors/receiver.ts";
-import { runShell } from "../../actors/runtime/shell.ts";
-import { checksFor } from "../../pools/change-checks.ts";
-import { type Engine, loadEngine } from "../../pools/engine.ts";
-import { startVerifierPool, type VerifierPool, verifierOn } from "../../pools/piscina-verifier.ts";
-import { sha256 } from "../../pools/sha256.ts";
-import { type BatchVerdict, checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
-import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
-import { verifyBatch } from "../../pools/verify-batch.ts";
-import { mayReadTime } from "../../state-machine/agreed-time.ts";
-import { expectedWorkIn } from "../../state-machine/expected-work.ts";
-import { formatAddress } from "../../transport/address.ts";
-import type { Listener } from "../../transport/listener.ts";
-import { runSoon } from "../../transport/turn.ts";
-import type { InForce } from "../../wire/configuration.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import { durationsOf } from "../status/histogram.ts";
-import { healthReporter } from "../status/node-parts.ts";
-import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
+import type { Mailbox, Post } from "../../../actors/mailbox.ts";
+import type { LaneName } from "../../../actors/receiver/admission.ts";
+import { admitRun, type FrameRun } from "../../../actors/receiver/command-run.ts";
+import { membersOf } from "../../../actors/receiver/members.ts";
+import { intervalMs } from "../../../actors/receiver/repeats.ts";
+import { describe, type Io, receive, type State, start } from "../../../actors/receiver.ts";
+import { runShell } from "../../../actors/runtime/shell.ts";
+import { checksFor } from "../../../pools/change-checks.ts";
+import { type Engine, loadEngine } from "../../../pools/engine.ts";
+import { startVerifierPool, type VerifierPool, verifierOn } from "../../../pools/piscina-verifier.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { type BatchVerdict, checkCount, type SignatureBatch } from "../../../pools/signature-batch.ts";
+import { type Lane, lanes, type Verifier } from "../../../pools/verifier.ts";
+import { verifyBatch } from "../../../pools/verify-batch.ts";
+import { mayReadTime } from "../../../state-machine/agreed-time.ts";
+import { expectedWorkIn } from "../../../state-machine/expected-work.ts";
+import { formatAddress } from "../../../transport/address.ts";
+import type { Listener } from "../../../transport/listener.ts";
+import { runSoon } from "../../../transport/turn.ts";
+import type { InForce } from "../../../wire/configuration.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { durationsOf } from "../../status/histogram.ts";
+import { healthReporter } from "../../status/node-parts.ts";
+import type { Boot, NodeSetup, ReceiverControl } from "../boot.ts";
+import { createQueueTimes, type QueueTimes, watchQueue } from "../queue-times.ts";
+import { type SharedParts, sharedPart } from "../shared-parts.ts";
 import { type ClientsLink, startClientsThread } from "./clients-link.ts";
-import { createQueueTimes, type QueueTimes, watchQueue } from "./queue-times.ts";
 import { createReaderLink, type ReaderLink } from "./reader-link.ts";
 import {
   createConnections,
@@ -35,7 +36,6 @@ import {
   type Sockets,
   socketsOf,
 } from "./receiver-connections.ts";
-import { type SharedParts, sharedPart } from "./shared-parts.ts";
 
 /**
  * Batches of up to so many signatures are checked on this thread rather than in the pool: passing a task to the pool and back costs

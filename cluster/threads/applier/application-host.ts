@@ -1,9 +1,9 @@
 /** A node's services around its application: it loads versions in time, tries them for admins, and watches what commands cost. */
 
-import type { StateMachine } from "../../actors/applier.ts";
-import { isLoaded, loadVersion } from "../../config/files/application-file.ts";
-import { readVersion, untilLoaded, type VersionLoader } from "../../config/files/application-versions.ts";
-import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
+import type { StateMachine } from "../../../actors/applier.ts";
+import { isLoaded, loadVersion } from "../../../config/files/application-file.ts";
+import { readVersion, untilLoaded, type VersionLoader } from "../../../config/files/application-versions.ts";
+import { encodeOutcomeInPlace } from "../../../state-machine/outcome-bytes.ts";
 import {
   passedAnswer,
   stepsWanted,
@@ -11,13 +11,13 @@ import {
   trialQuestion,
   versionAt,
   versionQuestion,
-} from "../../wire/application-version.ts";
-import { changersFrom } from "../../wire/commanders.ts";
-import type { Segment } from "../../wire/entries.ts";
-import { textOfBytes } from "../../wire/types.ts";
-import type { Versions } from "../replica/application-machine.ts";
-import type { NodeStateMachine } from "../replica/node-state-machine.ts";
-import type { ReportHealth } from "../status/node-parts.ts";
+} from "../../../wire/application-version.ts";
+import { changersFrom } from "../../../wire/commanders.ts";
+import type { Segment } from "../../../wire/entries.ts";
+import { textOfBytes } from "../../../wire/types.ts";
+import type { Versions } from "../../replica/application-machine.ts";
+import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
+import type { ReportHealth } from "../../status/node-parts.ts";
 
 /** Resolves once these entries can be applied; undefined if they can be now. */
 export function loadVersionsIn(loader: VersionLoader, segments: readonly Segment[]): Promise<unknown> | undefined {

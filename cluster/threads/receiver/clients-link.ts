@@ -1,15 +1,15 @@
 /** The receiver's side of clients-thread.ts: the same `Sockets` as receiver-connections.ts gives, on another thread. */
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import type { FrameRun } from "../../actors/receiver/command-run.ts";
-import { Packer, postPacked, Unpacker } from "../../actors/runtime/packer.ts";
-import { threadOptions } from "../../pools/thread-options.ts";
-import { runAtEnd } from "../../transport/turn.ts";
-import type { Checked } from "../../wire/types.ts";
+import type { FrameRun } from "../../../actors/receiver/command-run.ts";
+import { Packer, postPacked, Unpacker } from "../../../actors/runtime/packer.ts";
+import { threadOptions } from "../../../pools/thread-options.ts";
+import { runAtEnd } from "../../../transport/turn.ts";
+import type { Checked } from "../../../wire/types.ts";
+import { countHelperThread } from "../thread-times.ts";
 import { events, orders, unwrittenBytesMax, viewedBytesMax, viewsMax } from "./clients-protocol.ts";
 import type { ClientsBoot } from "./clients-thread.ts";
 import type { Incoming, Sockets } from "./receiver-connections.ts";
-import { countHelperThread } from "./thread-times.ts";
 
 export type ClientsLink = Sockets & {
   /** The address with its real port. Rejects with one line that says what to correct. */

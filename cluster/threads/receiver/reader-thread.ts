@@ -1,19 +1,19 @@
 /** The entry point of the readers' thread. A receiver starts it when the first client asks for the log, and each node gets a reader on it. */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { answerBytesMax, type Mail, receive, start } from "../../actors/reader.ts";
-import { because } from "../../config/files/because.ts";
-import { junoVersion } from "../../config/version.ts";
-import { newestRules } from "../../hopper/ir/rules.ts";
-import { createArchiveReader } from "../../ledger/backup/archive-reader.ts";
-import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
-import type { Flaw } from "../../ledger/store/check-log.ts";
-import { DamagedEntry, openLogReader } from "../../ledger/store/log-reader.ts";
-import { loadEngine } from "../../pools/engine.ts";
-import { lowerPriority } from "../../pools/lower-priority.ts";
-import { nameThread } from "../../pools/name-thread.ts";
-import { sha256 } from "../../pools/sha256.ts";
-import { archiveFolderOf } from "./archive-folder.ts";
-import type { NodeSetup } from "./boot.ts";
+import { answerBytesMax, type Mail, receive, start } from "../../../actors/reader.ts";
+import { because } from "../../../config/files/because.ts";
+import { junoVersion } from "../../../config/version.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
+import { createArchiveReader } from "../../../ledger/backup/archive-reader.ts";
+import { readSnapshotPart } from "../../../ledger/snapshots/snapshot-files.ts";
+import type { Flaw } from "../../../ledger/store/check-log.ts";
+import { DamagedEntry, openLogReader } from "../../../ledger/store/log-reader.ts";
+import { loadEngine } from "../../../pools/engine.ts";
+import { lowerPriority } from "../../../pools/lower-priority.ts";
+import { nameThread } from "../../../pools/name-thread.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import type { NodeSetup } from "../boot.ts";
+import { archiveFolderOf } from "../log/archive-folder.ts";
 
 export type ReaderSetup = Pick<
   NodeSetup,

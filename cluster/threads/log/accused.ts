@@ -1,7 +1,7 @@
 /** The validators against which a node holds evidence. All evidence passes the log, whichever actor has found the lie. */
-import type { Store } from "../../ledger/store/store.ts";
-import type { Evidence } from "../../wire/durable.ts";
-import type { Note } from "./boot.ts";
+import type { Store } from "../../../ledger/store/store.ts";
+import type { Evidence } from "../../../wire/durable.ts";
+import type { Note } from "../boot.ts";
 
 export function storedAccused(store: Pick<Store, "evidence">): Set<number> {
   const stored = store.evidence();

@@ -2,18 +2,18 @@
 import { setTimeout } from "node:timers/promises";
 import { workerData } from "node:worker_threads";
 import { expose } from "comlink";
-import { because } from "../../config/files/because.ts";
-import { archiveLog } from "../../ledger/backup/archive.ts";
-import type { Copy } from "../../ledger/backup/copy-log.ts";
-import { openDatabase } from "../../ledger/sqlite.ts";
-import { checkHistory, type History } from "../../ledger/store/check-history.ts";
-import type { Flaw, LogEnd } from "../../ledger/store/check-log.ts";
-import { syncFolder } from "../../ledger/sync-folder.ts";
-import { endpointOf } from "../../pools/endpoint.ts";
-import { lowerPriority } from "../../pools/lower-priority.ts";
-import { nameThread } from "../../pools/name-thread.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import type { NodeSetup } from "./boot.ts";
+import { because } from "../../../config/files/because.ts";
+import { archiveLog } from "../../../ledger/backup/archive.ts";
+import type { Copy } from "../../../ledger/backup/copy-log.ts";
+import { openDatabase } from "../../../ledger/sqlite.ts";
+import { checkHistory, type History } from "../../../ledger/store/check-history.ts";
+import type { Flaw, LogEnd } from "../../../ledger/store/check-log.ts";
+import { syncFolder } from "../../../ledger/sync-folder.ts";
+import { endpointOf } from "../../../pools/endpoint.ts";
+import { lowerPriority } from "../../../pools/lower-priority.ts";
+import { nameThread } from "../../../pools/name-thread.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import type { NodeSetup } from "../boot.ts";
 
 type ArchiveJob = Pick<NodeSetup, "cluster" | "dataFolder" | "storeFile"> & {
   readonly upTo: LogIndex;

@@ -2,30 +2,35 @@
 
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Hashes } from "../../actors/applier/checkpoints.ts";
-import { hashingRestMs } from "../../actors/applier/encode-state.ts";
-import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
-import { describe, type Io, receive } from "../../actors/applier.ts";
-import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { runShell, type Shell } from "../../actors/runtime/shell.ts";
-import { loadApplication } from "../../config/files/application-file.ts";
-import { createVersionLoader, openWithVersions, type VersionLoader } from "../../config/files/application-versions.ts";
-import { because } from "../../config/files/because.ts";
-import { createScratchFile } from "../../ledger/scratch-file.ts";
-import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
-import { openDatabase } from "../../ledger/sqlite.ts";
-import type { ClientId, LogIndex } from "../../wire/types.ts";
-import { noteAgreement, noteDifference } from "../files/left-file.ts";
-import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
-import { logIn } from "../replica/known-log.ts";
-import type { NodeStateMachine } from "../replica/node-state-machine.ts";
-import { lineEndingsHint } from "../replica/node-state-machine.ts";
-import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
-import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
-import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
-import { healthReporter, type NodePart, type ReportHealth } from "../status/node-parts.ts";
+import type { Hashes } from "../../../actors/applier/checkpoints.ts";
+import { hashingRestMs } from "../../../actors/applier/encode-state.ts";
+import type { LeafQueue } from "../../../actors/applier/leaf-queue.ts";
+import { describe, type Io, receive } from "../../../actors/applier.ts";
+import type { Mailbox, Post } from "../../../actors/mailbox.ts";
+import { runShell, type Shell } from "../../../actors/runtime/shell.ts";
+import { loadApplication } from "../../../config/files/application-file.ts";
+import {
+  createVersionLoader,
+  openWithVersions,
+  type VersionLoader,
+} from "../../../config/files/application-versions.ts";
+import { because } from "../../../config/files/because.ts";
+import { createScratchFile } from "../../../ledger/scratch-file.ts";
+import { keepSnapshot, snapshotFile } from "../../../ledger/snapshots/snapshot-files.ts";
+import { openDatabase } from "../../../ledger/sqlite.ts";
+import type { ClientId, LogIndex } from "../../../wire/types.ts";
+import { noteAgreement, noteDifference } from "../../files/left-file.ts";
+import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../../replica/checkpoint-files.ts";
+import { logIn } from "../../replica/known-log.ts";
+import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
+import { lineEndingsHint } from "../../replica/node-state-machine.ts";
+import { type OpenApplier, openApplier } from "../../replica/open-applier.ts";
+import { createHashRequests, type HashRequests } from "../../replica/state-hashes.ts";
+import { createHistogram, durationsOf, type Histogram, observe } from "../../status/histogram.ts";
+import { healthReporter, type NodePart, type ReportHealth } from "../../status/node-parts.ts";
+import type { ApplierControl, Boot } from "../boot.ts";
+import { askerOf } from "../node-asker.ts";
 import { hostApplication, loadVersionsIn } from "./application-host.ts";
-import type { ApplierControl, Boot } from "./boot.ts";
 import {
   type CheckpointWatch,
   createCheckpointWatch,
@@ -35,7 +40,6 @@ import {
 } from "./checkpoint-watch.ts";
 import { createTimer, type Timer } from "./earliest-timer.ts";
 import { watchLongCommands } from "./long-commands.ts";
-import { askerOf } from "./node-asker.ts";
 import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verifiedIn } from "./signed-pool.ts";
 import { startHasher } from "./start-hasher.ts";
 import { beginReports, type ValidatorReports, wakeReports } from "./validator-reports.ts";

@@ -1,6 +1,6 @@
 /** The folder to which a node writes its archives. */
 import { join } from "node:path";
-import type { NodeSetup } from "./boot.ts";
+import type { NodeSetup } from "../boot.ts";
 
 type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "archiveFolder">;
 

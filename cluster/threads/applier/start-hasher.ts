@@ -2,11 +2,11 @@
 
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { isRunning, type LeafQueue } from "../../actors/applier/leaf-queue.ts";
-import { because } from "../../config/files/because.ts";
-import { threadOptions } from "../../pools/thread-options.ts";
+import { isRunning, type LeafQueue } from "../../../actors/applier/leaf-queue.ts";
+import { because } from "../../../config/files/because.ts";
+import { threadOptions } from "../../../pools/thread-options.ts";
+import { countHelperThread } from "../thread-times.ts";
 import type { HasherBoot } from "./hasher-thread.ts";
-import { countHelperThread } from "./thread-times.ts";
 
 /** It ends with the calling thread. If it cannot start, the applier goes on hashing alone; a later error ends that thread too. */
 export function startHasher(node: string, queue: LeafQueue, warn: (text: string) => void): Worker {

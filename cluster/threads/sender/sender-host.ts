@@ -1,17 +1,17 @@
 /** Runs the sender, with the signing key and a link to each peer. */
 
-import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/runtime/shell.ts";
-import { type Io, receive, type State, start } from "../../actors/sender.ts";
-import { loadEngine } from "../../pools/engine.ts";
-import { sha256 } from "../../pools/sha256.ts";
-import { encodeSigned } from "../../wire/envelope.ts";
-import { greetingOf } from "../../wire/greeting.ts";
-import { seal } from "../../wire/signature-input.ts";
-import { healthReporter } from "../status/node-parts.ts";
-import type { Boot, SenderControl } from "./boot.ts";
+import type { Mailbox } from "../../../actors/mailbox.ts";
+import { runShell } from "../../../actors/runtime/shell.ts";
+import { type Io, receive, type State, start } from "../../../actors/sender.ts";
+import { loadEngine } from "../../../pools/engine.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { encodeSigned } from "../../../wire/envelope.ts";
+import { greetingOf } from "../../../wire/greeting.ts";
+import { seal } from "../../../wire/signature-input.ts";
+import { healthReporter } from "../../status/node-parts.ts";
+import type { Boot, SenderControl } from "../boot.ts";
+import { sharedPart } from "../shared-parts.ts";
 import { closeLinks, createPeerLinks, followConfiguration, transmit, validatorLinks } from "./peer-links.ts";
-import { sharedPart } from "./shared-parts.ts";
 
 export async function host({ setup, ports, observer, notes, shared }: Boot): Promise<SenderControl> {
   const engine = await sharedPart(shared.engines, setup.engine, loadEngine);

@@ -5,18 +5,18 @@
  * reply for each request, and an address of their own, so that a flood never pauses the sockets of votes.
  */
 
-import type { Mailbox } from "../../actors/mailbox.ts";
-import type { Entrance } from "../../actors/receiver/admission.ts";
-import type { Io } from "../../actors/receiver.ts";
-import { checkMs } from "../../config/links.ts";
-import { parseAddress } from "../../transport/address.ts";
-import type { Connection } from "../../transport/connection.ts";
-import { type Listener, type ListenerLimits, listen } from "../../transport/listener.ts";
-import { otherCluster } from "../../wire/envelope.ts";
-import { keepAlive } from "../../wire/keep-alive.ts";
-import { frameBytesMax } from "../../wire/limits.ts";
-import { otherClusterNotice } from "../../wire/other-cluster.ts";
-import type { NodeSetup } from "./boot.ts";
+import type { Mailbox } from "../../../actors/mailbox.ts";
+import type { Entrance } from "../../../actors/receiver/admission.ts";
+import type { Io } from "../../../actors/receiver.ts";
+import { checkMs } from "../../../config/links.ts";
+import { parseAddress } from "../../../transport/address.ts";
+import type { Connection } from "../../../transport/connection.ts";
+import { type Listener, type ListenerLimits, listen } from "../../../transport/listener.ts";
+import { otherCluster } from "../../../wire/envelope.ts";
+import { keepAlive } from "../../../wire/keep-alive.ts";
+import { frameBytesMax } from "../../../wire/limits.ts";
+import { otherClusterNotice } from "../../../wire/other-cluster.ts";
+import type { NodeSetup } from "../boot.ts";
 import {
   beginKeepAlives,
   createKeepAlives,
