@@ -7,11 +7,11 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { contradictions } from "../../cluster/status/status-warnings.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
-import { type BenchCluster, mustHave } from "../harness/bench-cluster.ts";
-import type { Logged } from "../harness/machine.ts";
-import { at } from "../harness/workloads.ts";
-import { freshStatuses } from "./fresh-statuses.ts";
-import { countText, namesText } from "./story-words.ts";
+import { at } from "../load/workloads.ts";
+import { countText, namesText } from "../report/story-words.ts";
+import { type BenchCluster, mustHave } from "../testbed/bench-cluster.ts";
+import { freshStatuses } from "../testbed/fresh-statuses.ts";
+import type { Logged } from "../testbed/machine.ts";
 
 const agreeWithinMs = 60_000;
 

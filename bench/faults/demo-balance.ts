@@ -1,9 +1,9 @@
 /** Checks the effect of the demo's load: each of its transfers adds 1 to Acct2. */
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
+import { countText } from "../report/story-words.ts";
+import { connectSpareClient } from "../testbed/spare-client.ts";
 import type { Stage } from "./fault.ts";
-import { connectSpareClient } from "./spare-client.ts";
-import { countText } from "./story-words.ts";
 
 const answerWithinMs = 60_000;
 

@@ -1,9 +1,9 @@
 /** The types that all faults share, and the names of their figures. */
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import type { BenchCluster } from "../harness/bench-cluster.ts";
-import type { CallThread } from "../harness/called-thread.ts";
-import type { Logged } from "../harness/machine.ts";
-import type { OpenLoop } from "../harness/open-loop.ts";
+import type { OpenLoop } from "../load/open-loop.ts";
+import type { BenchCluster } from "../testbed/bench-cluster.ts";
+import type { CallThread } from "../testbed/called-thread.ts";
+import type { Logged } from "../testbed/machine.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
 
 export type FaultKind = {

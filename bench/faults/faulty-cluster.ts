@@ -9,15 +9,17 @@
  */
 import { Stop } from "../../cli/stop.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
-import { type CallThread, startCalledThread } from "../harness/called-thread.ts";
-import { moduleFile } from "../harness/installation.ts";
-import { watchOtherPrograms } from "../harness/machine.ts";
-import { longestWaitMs } from "../harness/open-loop.ts";
-import type { Session } from "../harness/session.ts";
-import { startVariant, type Use, type Variant, type VariantCluster } from "../harness/sweep.ts";
-import { at } from "../harness/workloads.ts";
-import { rerouteLinks } from "../links/reroute-links.ts";
-import type { Figure } from "../regions/region-figures.ts";
+import { moduleFile } from "../data/installation.ts";
+import type { Figure } from "../experiment/region-figures.ts";
+import type { Session } from "../experiment/session.ts";
+import { startVariant, type Use, type Variant, type VariantCluster } from "../experiment/sweep.ts";
+import { longestWaitMs } from "../load/open-loop.ts";
+import { at } from "../load/workloads.ts";
+import { timeText } from "../report/story-words.ts";
+import { type CallThread, startCalledThread } from "../testbed/called-thread.ts";
+import { freshStatuses } from "../testbed/fresh-statuses.ts";
+import { rerouteLinks } from "../testbed/links/reroute-links.ts";
+import { watchOtherPrograms } from "../testbed/machine.ts";
 import { auditLogs, untilAgreed } from "./audit-logs.ts";
 import { checkGrowth, readBalance } from "./demo-balance.ts";
 import {
@@ -30,8 +32,6 @@ import {
   victimMetric,
 } from "./fault.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
-import { freshStatuses } from "./fresh-statuses.ts";
-import { timeText } from "./story-words.ts";
 import { withCause } from "./with-cause.ts";
 
 const unscaledSettleMsMax = 60_000;

@@ -2,7 +2,7 @@
 import { createFrameReader, encodeFrames } from "../../transport/frame.ts";
 import { helloBytes } from "../../transport/hello.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
-import type { Rewriter } from "../links/slow-link.ts";
+import type { Rewriter } from "../testbed/links/slow-link.ts";
 
 export function createFrameRewriter(replace: (frame: Uint8Array) => readonly Uint8Array[]): Rewriter {
   const reader = createFrameReader("stream", frameBytesMax);

@@ -1,15 +1,15 @@
 /** The faults of a lying leader: starts each lie, proves that it happened, and reports how the others reacted. */
 
 import { plural } from "../../wire/plural.ts";
-import { longestWaitMs, runOpenLoop } from "../harness/open-loop.ts";
-import { at } from "../harness/workloads.ts";
+import { longestWaitMs, runOpenLoop } from "../load/open-loop.ts";
+import { at } from "../load/workloads.ts";
+import { countText, timeText } from "../report/story-words.ts";
+import { connectSpareClient } from "../testbed/spare-client.ts";
 import { requireEachOnce } from "./audit-logs.ts";
 import { smallCommand } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene } from "./fault.ts";
 import { forgedText, type Lie } from "./lying-leader.ts";
-import { connectSpareClient } from "./spare-client.ts";
 import { keepersOf, noEvidenceLine } from "./stored-evidence.ts";
-import { countText, timeText } from "./story-words.ts";
 
 const askProgramMs = 100;
 /** Too few commands to change the load. */

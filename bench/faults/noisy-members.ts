@@ -2,13 +2,13 @@
 
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
-import { at } from "../harness/workloads.ts";
+import { at } from "../load/workloads.ts";
+import { countText, timeText } from "../report/story-words.ts";
+import { freshStatuses } from "../testbed/fresh-statuses.ts";
+import { connectSpareClient } from "../testbed/spare-client.ts";
 import { noiseBatchCount, prepareLargeResult } from "./client-faults.ts";
 import { type FaultReport, notHappened, type RunningFault, type Scene, type Stage } from "./fault.ts";
-import { freshStatuses } from "./fresh-statuses.ts";
-import { connectSpareClient } from "./spare-client.ts";
 import { noEvidenceLine } from "./stored-evidence.ts";
-import { countText, timeText } from "./story-words.ts";
 
 export async function noisyValidator(scene: Scene): Promise<RunningFault> {
   const { cluster, program, follower } = scene;

@@ -1,12 +1,12 @@
 /** Faults that signals cause: a leader that is killed, frozen or slow, and a follower that restarts. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { plural } from "../../wire/plural.ts";
-import type { BenchCluster } from "../harness/bench-cluster.ts";
-import { type Machine, machineAt } from "../harness/machine.ts";
-import { at } from "../harness/workloads.ts";
+import { at } from "../load/workloads.ts";
+import { countText, timeText } from "../report/story-words.ts";
+import type { BenchCluster } from "../testbed/bench-cluster.ts";
+import { freshStatuses } from "../testbed/fresh-statuses.ts";
+import { type Machine, machineAt } from "../testbed/machine.ts";
 import { notHappened, type RunningFault, type Scene } from "./fault.ts";
-import { freshStatuses } from "./fresh-statuses.ts";
-import { countText, timeText } from "./story-words.ts";
 
 /** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
 const slowCycle = { pausedMs: 270, runningMs: 30 };

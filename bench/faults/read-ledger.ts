@@ -3,9 +3,9 @@ import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { openForAudit } from "../../ledger/audit/audit-source.ts";
 import type { Database } from "../../ledger/sqlite.ts";
 import type { Checked } from "../../wire/types.ts";
-import { mustHave } from "../harness/bench-cluster.ts";
-import { ledgerFileOf } from "../harness/machine.ts";
-import { at } from "../harness/workloads.ts";
+import { at } from "../load/workloads.ts";
+import { mustHave } from "../testbed/bench-cluster.ts";
+import { ledgerFileOf } from "../testbed/machine.ts";
 
 export function readLedger<Value>(layout: ClusterLayout, node: number, read: (db: Database) => Checked<Value>): Value {
   const { db, close } = mustHave(openForAudit(ledgerFileOf(layout.dir, at(layout.nodes, node).name)));

@@ -4,9 +4,9 @@ import { type Database, integerOf } from "../../ledger/sqlite.ts";
 import { readEvidence } from "../../ledger/store/evidence-rows.ts";
 import type { Evidence } from "../../wire/durable.ts";
 import type { Checked } from "../../wire/types.ts";
+import { namesText } from "../report/story-words.ts";
 import { notHappened, type Scene } from "./fault.ts";
 import { readLedger } from "./read-ledger.ts";
-import { namesText } from "./story-words.ts";
 
 /** Names the nodes whose ledgers have such evidence against the leader. Throws if there are none. */
 export function keepersOf(kind: Evidence["kind"], scene: Scene): string {

@@ -1,9 +1,9 @@
 /** The pictures that benchmarks draw, as Vega-Lite specifications that contain their data. */
 
 import type { TopLevelSpec } from "vega-lite";
-import { commitText, coresText, type Setup } from "../harness/setup.ts";
-import type { Row, Summary } from "./series.ts";
-import type { Measurement } from "./traits.ts";
+import type { Row, Summary } from "../data/series.ts";
+import { commitText, coresText, type Setup } from "../data/setup.ts";
+import type { Measurement } from "../data/traits.ts";
 
 /** `name` is the file's name without its extension. */
 export type Picture = {

@@ -2,14 +2,14 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setupLine } from "../harness/setup.ts";
-import { verdictLines } from "../sides/comparison-report.ts";
+import type { RunFile } from "../data/run-file.ts";
+import { setupLine } from "../data/setup.ts";
 import { headingOf } from "./charts.ts";
+import { verdictLines } from "./comparison-report.ts";
 import { markdownTable } from "./figure-blocks.ts";
 import { findingsOf } from "./findings.ts";
 import { picturesOf, type Report, shownRun } from "./report.ts";
 import { resultTables } from "./result-table.ts";
-import type { RunFile } from "./run-file.ts";
 
 /** Benchmarks in the order of the page. */
 const pageOrder: readonly string[] = [

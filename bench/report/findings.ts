@@ -1,15 +1,15 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
 
 import { isDeepStrictEqual } from "node:util";
-import { longFloodText } from "../harness/flood-length.ts";
-import type { ClusterRecord, Observation, Usage } from "../harness/journal.ts";
-import { inMemoryMark } from "../harness/storage.ts";
-import { at } from "../harness/workloads.ts";
+import type { ClusterRecord, Observation, Usage } from "../data/journal.ts";
+import type { RunFile } from "../data/run-file.ts";
+import { spreadOf } from "../data/series.ts";
+import { inMemoryMark } from "../data/storage.ts";
+import { type Measurement, variantLabel, withoutSwept } from "../data/traits.ts";
+import { longFloodText } from "../experiment/flood-length.ts";
+import { at } from "../load/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
 import { refusalLine } from "./refusal-report.ts";
-import type { RunFile } from "./run-file.ts";
-import { spreadOf } from "./series.ts";
-import { type Measurement, variantLabel, withoutSwept } from "./traits.ts";
 import { findWorkBound } from "./work-bounds.ts";
 
 /** A closed loop leaves short gaps, so a resource that limits it is not busy all the time. */

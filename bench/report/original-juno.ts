@@ -2,7 +2,7 @@
  * The throughput that the original Juno published in 2016, at https://github.com/kadena-io/juno#readme. That README prints its table
  * twice, with opposite labels. These are the labels of its chart, and of the table's first version (commit 26e4a06).
  */
-import type { Summary } from "./series.ts";
+import type { Summary } from "../data/series.ts";
 
 const table = [
   { nodes: 4, client: 5398, leader: 7729 },

@@ -1,11 +1,12 @@
 /** The part of a benchmark that shows a run file, and needs nothing else. */
-import { regionPictures } from "../regions/region-report.ts";
-import { comparisonPictures } from "../sides/comparison-report.ts";
+
+import type { RunFile } from "../data/run-file.ts";
+import type { Summary } from "../data/series.ts";
 import type { Picture } from "./charts.ts";
+import { comparisonPictures } from "./comparison-report.ts";
 import { refusalPictures } from "./refusal-report.ts";
+import { regionPictures } from "./region-report.ts";
 import type { Headline } from "./result-table.ts";
-import type { RunFile } from "./run-file.ts";
-import type { Summary } from "./series.ts";
 
 export type Report = {
   readonly name: string;

@@ -1,14 +1,14 @@
 /** Renders a run's medians and spreads as a text table. */
 
 import { showTable } from "../../cli/text-table.ts";
-import { isRefusalFigure } from "../harness/refusals.ts";
-import { setupLine } from "../harness/setup.ts";
-import { isRegionFigure, regionTables } from "../regions/region-report.ts";
-import { comparisonTables, verdictLines } from "../sides/comparison-report.ts";
+import { isRefusalFigure } from "../data/refusals.ts";
+import type { RunFile } from "../data/run-file.ts";
+import type { Summary } from "../data/series.ts";
+import { setupLine } from "../data/setup.ts";
+import { comparisonTables, verdictLines } from "./comparison-report.ts";
 import { findingsOf } from "./findings.ts";
 import { refusalTable } from "./refusal-report.ts";
-import type { RunFile } from "./run-file.ts";
-import type { Summary } from "./series.ts";
+import { isRegionFigure, regionTables } from "./region-report.ts";
 
 /** Matches metrics, or makes a table whose first line is its head. After an empty line, another table begins. */
 export type Headline = RegExp | ((summary: readonly Summary[]) => string[][]);

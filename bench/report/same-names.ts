@@ -1,6 +1,6 @@
 /** Gives one name to figures that runs or variants name differently, for pictures and comparisons. Run files keep their names. */
-import { withKillNames } from "../faults/kill-figures.ts";
-import type { RunFile } from "./run-file.ts";
+import { withKillNames } from "../data/kill-figures.ts";
+import type { RunFile } from "../data/run-file.ts";
 
 export function withSameNames(run: RunFile, all: readonly RunFile[] = [run]): RunFile {
   return withMemoryName(withKillNames(run, all), all);

@@ -2,15 +2,15 @@
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandLine } from "../../config/juno-command.ts";
-import { readRun } from "../compare.ts";
-import { installCommand, isInstalled } from "../harness/installation.ts";
-import type { Journal } from "../harness/journal.ts";
+import { installCommand, isInstalled } from "../data/installation.ts";
+import type { Journal } from "../data/journal.ts";
+import { type RunFile, writeRunFile } from "../data/run-file.ts";
+import { readRun } from "../verbs/compare.ts";
 import { annotated, headingOf, type Picture } from "./charts.ts";
 import { figuresPageIn, updateFiguresPage } from "./figures-page.ts";
 import { conditionsLine, limitLine, warningsOf } from "./findings.ts";
 import { refusalLine } from "./refusal-report.ts";
 import { picturesOf, type Report } from "./report.ts";
-import { type RunFile, writeRunFile } from "./run-file.ts";
 import { publishedFolder, publishedPictures } from "./write-pages.ts";
 
 type Say = (line: string) => void;

@@ -1,9 +1,9 @@
 /** Turns a sweep over numbers into curves. */
 
+import type { RunFile } from "../data/run-file.ts";
+import type { Summary } from "../data/series.ts";
+import { type Traits, variantLabel, withoutSwept } from "../data/traits.ts";
 import type { Panel } from "./charts.ts";
-import type { RunFile } from "./run-file.ts";
-import type { Summary } from "./series.ts";
-import { type Traits, variantLabel, withoutSwept } from "./traits.ts";
 
 export type Curve = { readonly x: Panel["x"]; readonly summary: readonly Summary[] };
 

@@ -1,7 +1,7 @@
 /** Finds the leader's bound on work that has limited a load, and says what helps. Source: docs/internals/batching.md, Long rounds. */
 import { type WorkBound, workBounds } from "../../consensus/pacing/batching.ts";
-import type { Observation } from "../harness/journal.ts";
-import { spreadOf } from "./series.ts";
+import type { Observation } from "../data/journal.ts";
+import { spreadOf } from "../data/series.ts";
 
 const advice: Readonly<Record<WorkBound, string>> = {
   prices: "Followers count the gas that calls offer, not what they use. Offer less gas.",

@@ -9,17 +9,17 @@
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
-import { partNames, publishedParts } from "../harness/flags.ts";
-import { ownRoot } from "../harness/installation.ts";
-import { commitText, coresText, type Setup } from "../harness/setup.ts";
-import { at, runsTitle, workloadTitle } from "../harness/workloads.ts";
+import { ownRoot } from "../data/installation.ts";
+import { withTraits } from "../data/old-labels.ts";
+import type { RunFile } from "../data/run-file.ts";
+import { ofMetric, type Summary } from "../data/series.ts";
+import { commitText, coresText, type Setup } from "../data/setup.ts";
+import { type Traits, variantTitle } from "../data/traits.ts";
+import { at, runsTitle, workloadTitle } from "../load/workloads.ts";
+import { partNames, publishedParts } from "../verbs/routes/flags.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
-import { withTraits } from "./old-labels.ts";
 import { shown, shownWithSpread } from "./result-table.ts";
-import type { RunFile } from "./run-file.ts";
-import { ofMetric, type Summary } from "./series.ts";
-import { type Traits, variantTitle } from "./traits.ts";
 
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");

@@ -78,7 +78,7 @@ async function writeCode(): Promise<void> {
 /** Benchmarks name the modules that they start in calls of `moduleFile`. */
 function benchEntries(): string[] {
   const calls = filesIn(".", ["bench"], /\.ts$/).flatMap((file) => [...read(file).matchAll(/moduleFile\(\s*"(.+?)"/g)]);
-  return ["bench/verbs.ts", ...calls.map(([, name]) => `${name}.ts`)];
+  return ["bench/verbs/run-bench.ts", ...calls.map(([, name]) => `${name}.ts`)];
 }
 
 /** A user's bundler follows imports, and would leave files next to the code behind. */

@@ -1,15 +1,15 @@
 /** The statistics and the words of comparisons, with seeded series from a machine that drifts. */
 import test from "ava";
-import { renderComparison } from "../../bench/compare.ts";
-import { readNodeSettings } from "../../bench/harness/node-settings.ts";
-import { createRandom, type Random } from "../../bench/harness/random.ts";
-import { runsOf, variantsOf } from "../../bench/harness/sweep.ts";
-import { orderOf } from "../../bench/harness/take-turns.ts";
-import { downSettings } from "../../bench/regions/region-report.ts";
-import { type Comparison, comparisonOf } from "../../bench/sides/comparison.ts";
-import { verdictLines } from "../../bench/sides/comparison-report.ts";
-import { pairOf, studentQuantile } from "../../bench/sides/ratio-interval.ts";
-import type { Turn } from "../../bench/sides/turn.ts";
+import { type Comparison, comparisonOf } from "../../bench/data/comparison.ts";
+import { pairOf, studentQuantile } from "../../bench/data/ratio-interval.ts";
+import type { Turn } from "../../bench/experiment/figures.ts";
+import { runsOf, variantsOf } from "../../bench/experiment/sweep.ts";
+import { orderOf } from "../../bench/experiment/take-turns.ts";
+import { createRandom, type Random } from "../../bench/load/random.ts";
+import { verdictLines } from "../../bench/report/comparison-report.ts";
+import { downSettings } from "../../bench/report/region-report.ts";
+import { readNodeSettings } from "../../bench/testbed/node-settings.ts";
+import { renderComparison } from "../../bench/verbs/compare.ts";
 import { sampleRun } from "./sample-run.ts";
 
 /** `gain` is the true ratio. The others are logarithms: a turn's noise, the trend from turn to turn, and a cluster's lasting luck. */

@@ -1,15 +1,15 @@
 /** The plan, the end of a series and the pictures of `juno bench cores`, on machines of any size. */
 import { join } from "node:path";
 import test from "ava";
-import { readRun } from "../../bench/compare.ts";
-import { aboveIdealNotes, ceilingMetric, rowsOf, withSpeedUpsOfMedians } from "../../bench/cores/figures.ts";
-import { pictures } from "../../bench/cores/pictures.ts";
-import { endingThread } from "../../bench/cores/sizes.ts";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { loadFiguresOf } from "../../bench/harness/keep-open.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { ofMetric, summarize } from "../../bench/data/series.ts";
+import { loadFiguresOf } from "../../bench/load/keep-open.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import { ofMetric, summarize } from "../../bench/report/series.ts";
+import { mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { readRun } from "../../bench/verbs/compare.ts";
+import { aboveIdealNotes, ceilingMetric, rowsOf, withSpeedUpsOfMedians } from "../../bench/verbs/cores/figures.ts";
+import { pictures } from "../../bench/verbs/cores/pictures.ts";
+import { endingThread } from "../../bench/verbs/cores/sizes.ts";
 import { madeUpRun, plannedOn } from "./made-up-cores.ts";
 
 test("the short run takes about five minutes on every machine, and goes from one core to all", (t) => {

@@ -1,20 +1,20 @@
 /** What a run says about its warm-up, its limit and its conditions. */
 
 import test from "ava";
-import { renderComparison } from "../../bench/compare.ts";
-import { equalFloods } from "../../bench/harness/flood-entrant.ts";
-import { commandsInFlight, generatorOf } from "../../bench/harness/generator.ts";
-import { installCommand } from "../../bench/harness/installation.ts";
-import type { Observation, Usage } from "../../bench/harness/journal.ts";
-import { isWarm } from "../../bench/harness/warm-up.ts";
-import { endedTerms } from "../../bench/harness/watch-nodes.ts";
-import { type Driver, demoOf, demoPayload } from "../../bench/harness/workloads.ts";
-import { ascend } from "../../bench/latency.ts";
+import { installCommand } from "../../bench/data/installation.ts";
+import type { Observation, Usage } from "../../bench/data/journal.ts";
+import { traitsOfLabel } from "../../bench/data/old-labels.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { equalFloods } from "../../bench/experiment/flood-entrant.ts";
+import { isWarm } from "../../bench/experiment/warm-up.ts";
+import { commandsInFlight, generatorOf } from "../../bench/load/generator.ts";
+import { type Driver, demoOf, demoPayload } from "../../bench/load/workloads.ts";
 import { driftingSeries, drifts, findingsOf, limitLine, limitOf, limitsOf } from "../../bench/report/findings.ts";
-import { traitsOfLabel } from "../../bench/report/old-labels.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
 import { captionWarningsOf } from "../../bench/report/save-run.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
+import { endedTerms } from "../../bench/testbed/watch-nodes.ts";
+import { renderComparison } from "../../bench/verbs/compare.ts";
+import { ascend } from "../../bench/verbs/latency.ts";
 import { ownClock } from "../own-clock.ts";
 import { sampleRun } from "./sample-run.ts";
 

@@ -2,11 +2,18 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { boundsFile, boundsWith, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/check/judge.ts";
-import { ratioGroups } from "../../bench/check/ratios/groups.ts";
-import { rowsOf } from "../../bench/cores/figures.ts";
-import { coreCounts } from "../../bench/harness/cpu-mask.ts";
-import { listIn } from "../../bench/harness/flags.ts";
+import { coreCounts } from "../../bench/testbed/cpu-mask.ts";
+import {
+  boundsFile,
+  boundsWith,
+  judge,
+  type Ratio,
+  readBounds,
+  renderVerdicts,
+} from "../../bench/verbs/check/judge.ts";
+import { ratioGroups } from "../../bench/verbs/check/ratios/groups.ts";
+import { rowsOf } from "../../bench/verbs/cores/figures.ts";
+import { listIn } from "../../bench/verbs/routes/flags.ts";
 
 const spread = (name: string, median: number): Ratio => ({ name, median, min: median, max: median });
 const bounds = { a: { min: 2, why: "a must be fast" }, b: { max: 4, why: "b must be small" } };

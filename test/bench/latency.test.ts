@@ -2,17 +2,17 @@
 
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { drainSeconds, tallyOf } from "../../bench/harness/generator.ts";
-import { percentileMs } from "../../bench/harness/hdr.ts";
-import { createRandom } from "../../bench/harness/random.ts";
-import { isLowerBound } from "../../bench/latency/lower-bounds.ts";
-import { latencyTable } from "../../bench/latency/rate-table.ts";
-import { countedBetween, medianMs, stageMetric, stageNames, stagesOf } from "../../bench/latency/stages.ts";
-import { latencyBenchmark } from "../../bench/latency.ts";
-import { convertRunFile } from "../../bench/report/convert-run-file.ts";
-import { traitsOfLabel } from "../../bench/report/old-labels.ts";
+import { convertRunFile } from "../../bench/data/convert-run-file.ts";
+import { traitsOfLabel } from "../../bench/data/old-labels.ts";
+import { type Row, spreadOf, summarize } from "../../bench/data/series.ts";
+import { countedBetween, medianMs, stageMetric, stageNames, stagesOf } from "../../bench/experiment/stages.ts";
+import { drainSeconds, tallyOf } from "../../bench/load/generator.ts";
+import { percentileMs } from "../../bench/load/hdr.ts";
+import { createRandom } from "../../bench/load/random.ts";
 import { renderTable } from "../../bench/report/result-table.ts";
-import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
+import { isLowerBound } from "../../bench/verbs/latency/lower-bounds.ts";
+import { latencyTable } from "../../bench/verbs/latency/rate-table.ts";
+import { latencyBenchmark } from "../../bench/verbs/latency.ts";
 import { createHistogram, durationsOf, observe } from "../../cluster/status/histogram.ts";
 import { sampleRun, unconvertedRun } from "./sample-run.ts";
 

@@ -1,16 +1,16 @@
 /** Runs of `juno bench cores` on machines that the tests do not have. The rates follow from fixed times of a node's threads. */
 
-import type { Plan, Results } from "../../bench/cores/entrants.ts";
-import { baseOf, ceilingMetric, rowsOf } from "../../bench/cores/figures.ts";
-import { planOf, type Schedule, scheduleOf } from "../../bench/cores/plan.ts";
-import { endingThread } from "../../bench/cores/sizes.ts";
-import type { CoresFlags } from "../../bench/cores.ts";
-import type { CoresFigure } from "../../bench/harness/cores-part.ts";
-import { readNodeSettings, settingTexts } from "../../bench/harness/node-settings.ts";
-import { silentSession } from "../../bench/harness/session.ts";
-import { traitsOfLabel } from "../../bench/report/old-labels.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import type { Row } from "../../bench/report/series.ts";
+import { traitsOfLabel } from "../../bench/data/old-labels.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import type { Row } from "../../bench/data/series.ts";
+import { silentSession } from "../../bench/experiment/session.ts";
+import { readNodeSettings, settingTexts } from "../../bench/testbed/node-settings.ts";
+import type { CoresFigure } from "../../bench/verbs/cores/cores-part.ts";
+import type { Plan, Results } from "../../bench/verbs/cores/entrants.ts";
+import { baseOf, ceilingMetric, rowsOf } from "../../bench/verbs/cores/figures.ts";
+import { planOf, type Schedule, scheduleOf } from "../../bench/verbs/cores/plan.ts";
+import { endingThread } from "../../bench/verbs/cores/sizes.ts";
+import type { CoresFlags } from "../../bench/verbs/cores.ts";
 import { sampleRun } from "./sample-run.ts";
 
 /** As in the README. */

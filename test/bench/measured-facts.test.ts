@@ -1,20 +1,20 @@
 /** A result says what was measured: how long floods took, which hosts were disturbed, and on which cores and threads. */
 import { join } from "node:path";
 import test from "ava";
-import { readRun } from "../../bench/compare.ts";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { lengthFigures } from "../../bench/harness/flood-length.ts";
-import { loadFiguresOf } from "../../bench/harness/keep-open.ts";
-import { placement, setupLine } from "../../bench/harness/setup.ts";
-import { at } from "../../bench/harness/workloads.ts";
-import { type UsedHost, watchHosts } from "../../bench/remote/host-usage.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { summarize } from "../../bench/data/series.ts";
+import { placement, setupLine } from "../../bench/data/setup.ts";
+import { lengthFigures } from "../../bench/experiment/flood-length.ts";
+import { loadFiguresOf } from "../../bench/load/keep-open.ts";
+import { at } from "../../bench/load/workloads.ts";
 import { machineLine } from "../../bench/report/charts.ts";
 import { warningsOf } from "../../bench/report/findings.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
 import { captioned } from "../../bench/report/save-run.ts";
-import { summarize } from "../../bench/report/series.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
-import { throughputBenchmark } from "../../bench/throughput.ts";
+import { mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { type UsedHost, watchHosts } from "../../bench/testbed/remote/host-usage.ts";
+import { readRun } from "../../bench/verbs/compare.ts";
+import { throughputBenchmark } from "../../bench/verbs/throughput.ts";
 
 const published = mustHave(readRun(join(publishedFolder, "throughput.json")));
 const captionOf = (file: RunFile): string =>

@@ -1,9 +1,9 @@
 import test from "ava";
-import { tallyOf } from "../../bench/harness/generator.ts";
-import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
-import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/harness/open-loop.ts";
-import { isSaturated, p99MsMaxIn } from "../../bench/harness/saturation.ts";
-import { binRows, recoveryOf } from "../../bench/recovery.ts";
+import { tallyOf } from "../../bench/load/generator.ts";
+import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/load/hdr.ts";
+import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/load/open-loop.ts";
+import { isSaturated, p99MsMaxIn } from "../../bench/load/saturation.ts";
+import { binRows, recoveryOf } from "../../bench/verbs/recovery.ts";
 import { ownClock } from "../own-clock.ts";
 import fc from "../properties.ts";
 

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import test from "ava";
-import { keepOpen } from "../../bench/harness/keep-open.ts";
-import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/peers/etcd-calls.ts";
-import { nextPut } from "../../bench/peers.ts";
+import { keepOpen } from "../../bench/load/keep-open.ts";
+import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/testbed/peers/etcd-calls.ts";
+import { nextPut } from "../../bench/verbs/peers.ts";
 import { floodCommand } from "../../client/flood.ts";
 
 const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));

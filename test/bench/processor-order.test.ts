@@ -1,6 +1,6 @@
 /** The order in which `bench cores` takes processors, on imitated machines. */
 import test from "ava";
-import { fastestFirst } from "../../bench/harness/cpu-mask.ts";
+import { fastestFirst } from "../../bench/testbed/cpu-mask.ts";
 
 type Machine = {
   readonly capacities?: readonly number[];

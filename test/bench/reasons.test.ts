@@ -1,6 +1,6 @@
 /** The reason that a benchmark gives for an incomplete run. */
 import test from "ava";
-import { reasonOf } from "../../bench/harness/session.ts";
+import { reasonOf } from "../../bench/experiment/session.ts";
 import { StillPending } from "../../client/job.ts";
 
 test("a node's end is named before the commands that it left pending", (t) => {

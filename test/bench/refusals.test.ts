@@ -1,5 +1,6 @@
 /** The counts, the reports and the verdicts of workloads that allow refusals. */
 import test from "ava";
+import { comparisonOf } from "../../bench/data/comparison.ts";
 import {
   collectRefusals,
   countRefusal,
@@ -8,13 +9,12 @@ import {
   type Refusals,
   reasonsMax,
   refusalFigures,
-} from "../../bench/harness/refusals.ts";
+} from "../../bench/data/refusals.ts";
+import { sideThatRefusesMore } from "../../bench/data/refuses-more.ts";
+import { comparedOf, type Turn } from "../../bench/experiment/figures.ts";
+import { verdictLines } from "../../bench/report/comparison-report.ts";
 import { refusalLine } from "../../bench/report/refusal-report.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
-import { comparisonOf } from "../../bench/sides/comparison.ts";
-import { verdictLines } from "../../bench/sides/comparison-report.ts";
-import { sideThatRefusesMore } from "../../bench/sides/refuses-more.ts";
-import { comparedOf, type Turn } from "../../bench/sides/turn.ts";
 import { sampleRun } from "./sample-run.ts";
 
 function refusalsOf(requests: number, texts: readonly string[]): Refusals {

@@ -1,16 +1,16 @@
 /** The file of `--regions`, the least latency that it allows, and the figures by region. */
 import test from "ava";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { tallyOf } from "../../bench/harness/generator.ts";
-import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
-import { isSaturated, p99MsMaxIn } from "../../bench/harness/saturation.ts";
-import { variantsOf } from "../../bench/harness/sweep.ts";
-import { leastLatencyMs } from "../../bench/regions/least-latency.ts";
-import { createRegionLatencies, recordOfKey, regionFigures } from "../../bench/regions/region-figures.ts";
-import { regionPictures, regionSettings } from "../../bench/regions/region-report.ts";
-import { advisedScale, equalDelays } from "../../bench/regions/regions.ts";
-import { parseRegions, readRegionsFile } from "../../bench/regions/regions-file.ts";
+import { advisedScale, equalDelays } from "../../bench/data/regions.ts";
+import { leastLatencyMs } from "../../bench/experiment/least-latency.ts";
+import { createRegionLatencies, recordOfKey, regionFigures } from "../../bench/experiment/region-figures.ts";
+import { variantsOf } from "../../bench/experiment/sweep.ts";
+import { tallyOf } from "../../bench/load/generator.ts";
+import { isSaturated, p99MsMaxIn } from "../../bench/load/saturation.ts";
+import { regionPictures, regionSettings } from "../../bench/report/region-report.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
+import { mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { parseRegions, readRegionsFile } from "../../bench/testbed/links/regions-file.ts";
+import { sharedWorkloadOf } from "../../bench/testbed/local-generators.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const parsed = (...lines: string[]) => parseRegions("r.toml", ["[roundTripMs]", ...lines].join("\r\n"));

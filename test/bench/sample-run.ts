@@ -1,9 +1,9 @@
 /** A run file for tests. */
 
-import { readSetup } from "../../bench/harness/setup.ts";
-import { withTraits } from "../../bench/report/old-labels.ts";
-import { type Measured, type RunFile, runFileOf } from "../../bench/report/run-file.ts";
-import type { Row } from "../../bench/report/series.ts";
+import { withTraits } from "../../bench/data/old-labels.ts";
+import { type Measured, type RunFile, runFileOf } from "../../bench/data/run-file.ts";
+import type { Row } from "../../bench/data/series.ts";
+import { readSetup } from "../../bench/data/setup.ts";
 
 export const sampleRows: readonly Row[] = [4, 7].flatMap((x) =>
   ["client batching (batch test)", "leader batching (many test)"].flatMap((series, s) =>

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
-import { makeNetworkNamespace } from "../../bench/links/network-namespace.ts";
-import { startSlowLink } from "../../bench/links/slow-link.ts";
+import { makeNetworkNamespace } from "../../bench/testbed/links/network-namespace.ts";
+import { startSlowLink } from "../../bench/testbed/links/slow-link.ts";
 
-const module_ = new URL("../../bench/links/network-namespace.ts", import.meta.url).href;
+const module_ = new URL("../../bench/testbed/links/network-namespace.ts", import.meta.url).href;
 
 /** Sends half a megabyte over its loopback; prints the counted bytes and the milliseconds. */
 const program = `

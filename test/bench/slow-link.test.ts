@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import test from "ava";
-import { startSlowLink } from "../../bench/links/slow-link.ts";
+import { startSlowLink } from "../../bench/testbed/links/slow-link.ts";
 import { ownClock } from "../own-clock.ts";
 
 test.serial("a relay closes a connection that its caller has ended and its target has never answered", async (t) => {

@@ -1,11 +1,11 @@
 /** A slow start must not count towards a speed-up, and a run must report a speed-up above the ideal. */
 import test from "ava";
-import { aboveIdealNotes, excessNotes, rowsOf } from "../../bench/cores/figures.ts";
-import { mergedFigures, turnOf } from "../../bench/cores/slices.ts";
-import type { CoresFigure } from "../../bench/harness/cores-part.ts";
-import { groupsOf, leadInOf } from "../../bench/harness/take-turns.ts";
-import { threadsObstacle } from "../../bench/harness/thread-times.ts";
-import { type Summary, summarize } from "../../bench/report/series.ts";
+import { type Summary, summarize } from "../../bench/data/series.ts";
+import { groupsOf, leadInOf } from "../../bench/experiment/take-turns.ts";
+import { threadsObstacle } from "../../bench/testbed/thread-times.ts";
+import type { CoresFigure } from "../../bench/verbs/cores/cores-part.ts";
+import { aboveIdealNotes, excessNotes, rowsOf } from "../../bench/verbs/cores/figures.ts";
+import { mergedFigures, turnOf } from "../../bench/verbs/cores/slices.ts";
 import { plannedOn } from "./made-up-cores.ts";
 
 test("a cluster is never suspended, unless it is compared with other clusters", (t) => {

@@ -1,17 +1,17 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
 import test from "ava";
-import { equalWorkSettings } from "../../bench/cores/equal-work.ts";
-import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores/figures.ts";
-import { mergedFigures, sliceCountOf, slicesOf } from "../../bench/cores/slices.ts";
-import { commandsInFlight, generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
-import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
-import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
-import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
-import { readNodeSettings } from "../../bench/harness/node-settings.ts";
-import { sweepSettings, variantsOf, withOneLayout } from "../../bench/harness/sweep.ts";
-import { byThread } from "../../bench/harness/thread-times.ts";
-import { type Driver, demoOf, demoPayload, loadTitle } from "../../bench/harness/workloads.ts";
-import { summarize } from "../../bench/report/series.ts";
+import { summarize } from "../../bench/data/series.ts";
+import { sweepSettings, variantsOf, withOneLayout } from "../../bench/experiment/sweep.ts";
+import { commandsInFlight, generatorOf, mergeTallies, partOf, type Tally } from "../../bench/load/generator.ts";
+import { keepOpen, loadFiguresOf } from "../../bench/load/keep-open.ts";
+import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/load/measure-flood.ts";
+import { type Driver, demoOf, demoPayload, loadTitle } from "../../bench/load/workloads.ts";
+import { sharedWorkloadOf } from "../../bench/testbed/local-generators.ts";
+import { readNodeSettings } from "../../bench/testbed/node-settings.ts";
+import { byThread } from "../../bench/testbed/thread-times.ts";
+import { equalWorkSettings } from "../../bench/verbs/cores/equal-work.ts";
+import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/verbs/cores/figures.ts";
+import { mergedFigures, sliceCountOf, slicesOf } from "../../bench/verbs/cores/slices.ts";
 import { ownClock } from "../own-clock.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {

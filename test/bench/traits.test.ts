@@ -1,21 +1,21 @@
 /** Findings and pictures follow from the traits of measurements, and not from their labels. */
 import { join } from "node:path";
 import test from "ava";
-import { readRun } from "../../bench/compare.ts";
-import { coresBenchmark } from "../../bench/cores.ts";
-import { faultsBenchmark, floodBenchmark } from "../../bench/flood.ts";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { hostsBenchmark } from "../../bench/hosts.ts";
-import { latencyBenchmark, sizesBenchmark } from "../../bench/latency.ts";
-import { peersBenchmark } from "../../bench/peers.ts";
-import { recoveryBenchmark } from "../../bench/recovery.ts";
+import { withTraits } from "../../bench/data/old-labels.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import type { WithTraits } from "../../bench/data/traits.ts";
 import { limitsOf, warningsOf } from "../../bench/report/findings.ts";
-import { withTraits } from "../../bench/report/old-labels.ts";
 import type { Report } from "../../bench/report/report.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import type { WithTraits } from "../../bench/report/traits.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
-import { separateBenchmark } from "../../bench/throughput.ts";
+import { mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { readRun } from "../../bench/verbs/compare.ts";
+import { coresBenchmark } from "../../bench/verbs/cores.ts";
+import { faultsBenchmark, floodBenchmark } from "../../bench/verbs/flood.ts";
+import { hostsBenchmark } from "../../bench/verbs/hosts.ts";
+import { latencyBenchmark, sizesBenchmark } from "../../bench/verbs/latency.ts";
+import { peersBenchmark } from "../../bench/verbs/peers.ts";
+import { recoveryBenchmark } from "../../bench/verbs/recovery.ts";
+import { separateBenchmark } from "../../bench/verbs/throughput.ts";
 
 const backwards = (label: string): string => [...label].reverse().join("");
 

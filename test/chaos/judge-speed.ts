@@ -1,6 +1,7 @@
 /** Compares several runs with clock-bounds.json, as `juno bench check` does. These bounds need a quiet machine, so CI leaves them out. */
-import { judge, readBounds, renderVerdicts } from "../../bench/check/judge.ts";
-import { spreadOf } from "../../bench/report/series.ts";
+
+import { spreadOf } from "../../bench/data/series.ts";
+import { judge, readBounds, renderVerdicts } from "../../bench/verbs/check/judge.ts";
 
 /** One run's values, by the names of their bounds. */
 export type Figures = Readonly<Record<string, number>>;

@@ -1,8 +1,8 @@
 /** A network that swallows packets for a while: TCP alone would be silent for about as long again once it is back. */
 import { spawnSync } from "node:child_process";
 import test from "ava";
-import type { Host } from "../../bench/harness/bench-cluster.ts";
-import { makeHosts } from "../../bench/links/network-namespace.ts";
+import type { Host } from "../../bench/testbed/bench-cluster.ts";
+import { makeHosts } from "../../bench/testbed/links/network-namespace.ts";
 import { eventually } from "../eventually.ts";
 import { startSwitchedCluster } from "./switched-cluster.ts";
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { sharedWorkloadOf } from "../../bench/harness/local-generators.ts";
+import { sharedWorkloadOf } from "../../bench/testbed/local-generators.ts";
 import { chooseLayout } from "../../cluster/node/choose-layout.ts";
 import { processCount } from "../../cluster/ops/launch/process-groups.ts";
 import { auditThreads, signingThreads, usableProcessors, verifierThreads } from "../../config/processors.ts";

@@ -3,8 +3,8 @@ import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { threadsObstacle } from "../../bench/harness/thread-times.ts";
-import { verdictLines } from "../../bench/sides/comparison-report.ts";
+import { verdictLines } from "../../bench/report/comparison-report.ts";
+import { threadsObstacle } from "../../bench/testbed/thread-times.ts";
 import { junoVersion } from "../../config/version.ts";
 import { leftNothing, measured } from "./bench-measured.ts";
 import { benchFolders, runBenchHere } from "./bench-process.ts";

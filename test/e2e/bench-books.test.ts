@@ -1,6 +1,6 @@
 /** The verb's smallest size takes minutes, so this calls the benchmark with fewer postings than its flag accepts. */
 import test from "ava";
-import { benchBooks } from "../../bench/books.ts";
+import { benchBooks } from "../../bench/verbs/books.ts";
 import { runHere } from "../cli/juno-here.ts";
 
 test("bench books imports both books, reads their statements, and judges the ratios that it prints", async (t) => {

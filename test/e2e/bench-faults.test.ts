@@ -1,14 +1,14 @@
 /** The benchmarks' faulty members, on real processes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { type Session, silentSession } from "../../bench/experiment/session.ts";
 import { momentMetrics, othersMetric, victimMetric } from "../../bench/faults/fault.ts";
 import { faultKinds } from "../../bench/faults/fault-kinds.ts";
 import { startFaultyCluster } from "../../bench/faults/faulty-cluster.ts";
-import { calmMetric, shareMetrics } from "../../bench/faults/share-report.ts";
-import { measureFlood } from "../../bench/harness/measure-flood.ts";
-import { type Session, silentSession } from "../../bench/harness/session.ts";
-import { demoOf } from "../../bench/harness/workloads.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
+import { measureFlood } from "../../bench/load/measure-flood.ts";
+import { demoOf } from "../../bench/load/workloads.ts";
+import { calmMetric, shareMetrics } from "../../bench/verbs/faults/share-report.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";

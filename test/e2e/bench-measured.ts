@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import type { Row } from "../../bench/report/series.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import type { Row } from "../../bench/data/series.ts";
 import { type BenchFolders, benchFolders, processesOf, runBenchHere } from "./bench-process.ts";
 import { readRunFile, rowsOf } from "./bench-run-file.ts";
 

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
 import { parse } from "csv-parse/sync";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import { type Row, summarize } from "../../bench/report/series.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { type Row, summarize } from "../../bench/data/series.ts";
 
 const pngSignature = "89504e470d0a1a0a";
 

@@ -1,9 +1,9 @@
 /** The example workload SmallBank on a real node, against a model of its six transactions. */
 import test from "ava";
-import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
-import { loadWorkload, setUpOwn } from "../../bench/harness/own-workload.ts";
-import { createRandom } from "../../bench/harness/random.ts";
-import { workloadOf } from "../../bench/harness/workloads.ts";
+import { loadWorkload, setUpOwn } from "../../bench/load/own-workload.ts";
+import { createRandom } from "../../bench/load/random.ts";
+import { workloadOf } from "../../bench/load/workloads.ts";
+import { startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
 import { ledgerOf } from "../../client/ledger.ts";
 
 type Call = { readonly module: string; readonly command: string; readonly args: Record<string, number> };

@@ -3,8 +3,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
-import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
+import { namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
+import { findEtcd } from "../../bench/testbed/peers/etcd-cluster.ts";
 import { type BenchFolders, benchFolders, hasNodes, processesOf, runBench } from "./bench-process.ts";
 
 type When = (folders: BenchFolders, stderr: string) => boolean;

@@ -1,11 +1,11 @@
 /** The verbs of `juno bench` that need other programs. */
 
 import test, { type ExecutionContext } from "ava";
-import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
-import { findEtcd } from "../../bench/peers/etcd-cluster.ts";
-import { hasH2load } from "../../bench/peers/h2load.ts";
-import { findPostgres } from "../../bench/peers/postgres-cluster.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
+import type { RunFile } from "../../bench/data/run-file.ts";
+import { namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
+import { findEtcd } from "../../bench/testbed/peers/etcd-cluster.ts";
+import { hasH2load } from "../../bench/testbed/peers/h2load.ts";
+import { findPostgres } from "../../bench/testbed/peers/postgres-cluster.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";
 

@@ -3,12 +3,12 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import type { Verdict } from "../../bench/check/judge.ts";
-import { ratioGroups } from "../../bench/check/ratios/groups.ts";
-import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
-import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
-import type { Setup } from "../../bench/harness/setup.ts";
-import { serialThreads } from "../../bench/harness/thread-times.ts";
+import type { Setup } from "../../bench/data/setup.ts";
+import { startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
+import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
+import { serialThreads } from "../../bench/testbed/thread-times.ts";
+import type { Verdict } from "../../bench/verbs/check/judge.ts";
+import { ratioGroups } from "../../bench/verbs/check/ratios/groups.ts";
 import { isNear, leftNothing, measured, valuesOf } from "./bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, readRunFile, rowsOf } from "./bench-run-file.ts";

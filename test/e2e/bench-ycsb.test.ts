@@ -1,6 +1,6 @@
 /** YCSB's mixes on the key-value example. */
 import test from "ava";
-import { createRandom } from "../../bench/harness/random.ts";
+import { createRandom } from "../../bench/load/random.ts";
 import { next } from "../../examples/key-value/ycsb.mjs";
 import { measured } from "./bench-measured.ts";
 import { oneOf } from "./bench-run-file.ts";

@@ -5,10 +5,10 @@
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { recentRoot } from "../../actors/applier/recent-tree.ts";
 import { receive, start } from "../../actors/applier.ts";
-import { payloadOf, transferCall } from "../../bench/harness/money-accounts.ts";
-import { createRandom } from "../../bench/harness/random.ts";
-import { startBenchMachine, startMoneyMachine } from "../../bench/parts/bench-machine.ts";
-import { benchPayload } from "../../bench/parts/signed-commands.ts";
+import { payloadOf, transferCall } from "../../bench/load/money-accounts.ts";
+import { createRandom } from "../../bench/load/random.ts";
+import { startBenchMachine, startMoneyMachine } from "../../bench/verbs/parts/bench-machine.ts";
+import { benchPayload } from "../../bench/verbs/parts/signed-commands.ts";
 import { startHasher } from "../../cluster/threads/applier/start-hasher.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";

@@ -19,7 +19,7 @@ test("a seventh actor does not compile until it has a thread, partners, a host a
   const added = 'export type Mailbox = {\n  meter: { readonly kind: "count" };';
   writeFileSync(mailbox, readFileSync(mailbox, "utf8").replace("export type Mailbox = {", added));
   const lists = ["layout", "actor-thread", "crew"].map((name) => `cluster/threads/${name}.ts`);
-  lists.push("bench/harness/thread-times.ts");
+  lists.push("bench/testbed/thread-times.ts");
   const project = { extends: "./tsconfig.json", files: lists, include: ["pools/*.d.ts"] };
   writeFileSync(join(copy, "lists.json"), JSON.stringify(project));
   const { stdout } = spawnSync(join(root, "node_modules/.bin/tsc"), ["-p", "lists.json"], {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
-import { createRandom } from "../../bench/harness/random.ts";
+import { createRandom } from "../../bench/load/random.ts";
 import { connect } from "../../client/index.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";

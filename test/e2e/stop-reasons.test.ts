@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { machineAt } from "../../bench/harness/machine.ts";
+import { machineAt } from "../../bench/testbed/machine.ts";
 import { junoEntry } from "../../cluster/ops/launch/launcher.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import { runJunoHere } from "../cli/juno-here.ts";

@@ -3,7 +3,7 @@
  * a hub, but gives its TOs to one peer only, so that terms begin where they cannot be won.
  */
 import { readValidatorKeys } from "../../bench/faults/validator-keys.ts";
-import { tcpTarget } from "../../bench/links/slow-link.ts";
+import { tcpTarget } from "../../bench/testbed/links/slow-link.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { type Dialer, dial } from "../../transport/dialer.ts";

@@ -1,8 +1,8 @@
 /** With broken links between real nodes, `status`, `/v1/cluster`, the console and the alerts agree with what commits. */
 import { readFileSync, writeFileSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { rerouteLinks } from "../../bench/links/reroute-links.ts";
-import { type Rewriter, startSlowLink, tcpTarget } from "../../bench/links/slow-link.ts";
+import { rerouteLinks } from "../../bench/testbed/links/reroute-links.ts";
+import { type Rewriter, startSlowLink, tcpTarget } from "../../bench/testbed/links/slow-link.ts";
 import { missingQuorum } from "../../cluster/status/quorum-line.ts";
 import { openLedger } from "../../sdk/index.ts";
 import { linkOf } from "../chaos/cluster-links.ts";

@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
+import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
 import { patient } from "../e2e/cluster-processes.ts";
 import { blocksOf, run } from "../package/follow-page.ts";
 import { dismiss, newReader } from "../pages/reader.ts";

@@ -2,16 +2,16 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import test, { type ExecutionContext } from "ava";
-import { type Host, mustHave } from "../../bench/harness/bench-cluster.ts";
-import { endChild } from "../../bench/harness/machine.ts";
-import { at } from "../../bench/harness/workloads.ts";
+import { at } from "../../bench/load/workloads.ts";
+import { type Host, mustHave } from "../../bench/testbed/bench-cluster.ts";
 import {
   bridgeAddress,
   type Hosts,
   limitLink,
   makeHosts,
   namespacesObstacle,
-} from "../../bench/links/network-namespace.ts";
+} from "../../bench/testbed/links/network-namespace.ts";
+import { endChild } from "../../bench/testbed/machine.ts";
 
 const obstacle = namespacesObstacle();
 const withHosts = obstacle === undefined ? test.serial : test.serial.skip;

@@ -1,7 +1,7 @@
 /** Real nodes on narrow links, with each of the two common congestion controls. The tests count bytes and terms, and no seconds. */
 import test, { type ExecutionContext } from "ava";
-import { at } from "../../bench/harness/workloads.ts";
-import { namespacesObstacle } from "../../bench/links/network-namespace.ts";
+import { at } from "../../bench/load/workloads.ts";
+import { namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
 import { measureManyClients, measureSlowUplink, usualManyClients, usualSlowUplink } from "./link-floods.ts";
 
 function untilEnd(t: ExecutionContext): AbortSignal {

@@ -4,11 +4,17 @@
  *     const figures = await measureManyClients({ ...usualManyClients, tcp: "bbr" }, signal);
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchCluster, mustHave, startBenchCluster } from "../../bench/harness/bench-cluster.ts";
-import { answerJob, askProcess } from "../../bench/harness/measuring-process.ts";
-import { endedTerms } from "../../bench/harness/watch-nodes.ts";
-import { at, openDemoAccounts, requireOk } from "../../bench/harness/workloads.ts";
-import { type LinkedHost, limitLink, linkBytes, makeHosts, usualTcp } from "../../bench/links/network-namespace.ts";
+import { at, openDemoAccounts, requireOk } from "../../bench/load/workloads.ts";
+import { type BenchCluster, mustHave, startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
+import {
+  type LinkedHost,
+  limitLink,
+  linkBytes,
+  makeHosts,
+  usualTcp,
+} from "../../bench/testbed/links/network-namespace.ts";
+import { answerJob, askProcess } from "../../bench/testbed/measuring-process.ts";
+import { endedTerms } from "../../bench/testbed/watch-nodes.ts";
 import type { JunoClient } from "../../client/client.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 

@@ -1,8 +1,8 @@
 /** A real cluster, seen as its operator sees it: through `juno status`, the console and the metrics. */
 import type { ExecutionContext } from "ava";
 import { readValidatorKeys } from "../../bench/faults/validator-keys.ts";
-import { at } from "../../bench/harness/workloads.ts";
-import { tcpTarget } from "../../bench/links/slow-link.ts";
+import { at } from "../../bench/load/workloads.ts";
+import { tcpTarget } from "../../bench/testbed/links/slow-link.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { viewOf } from "../../gateway/console/cluster-view.ts";

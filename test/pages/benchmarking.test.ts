@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { readRun } from "../../bench/compare.ts";
-import { mustHave } from "../../bench/harness/bench-cluster.ts";
-import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
-import { ofMetric } from "../../bench/report/series.ts";
+import { ofMetric } from "../../bench/data/series.ts";
+import { mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
+import { readRun } from "../../bench/verbs/compare.ts";
 import { mostlyIdle } from "../e2e/cluster-processes.ts";
 import { blocksOf, follow, run } from "../package/follow-page.ts";
 import { dismiss, newReader } from "./reader.ts";

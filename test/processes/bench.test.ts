@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { readRun, renderComparison } from "../../bench/compare.ts";
-import { mustHave, startLoadedCluster } from "../../bench/harness/bench-cluster.ts";
-import { silentSession } from "../../bench/harness/session.ts";
+import { silentSession } from "../../bench/experiment/session.ts";
+import { mustHave, startLoadedCluster } from "../../bench/testbed/bench-cluster.ts";
+import { readRun, renderComparison } from "../../bench/verbs/compare.ts";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { sampleRun } from "../bench/sample-run.ts";
 import { leftNothing } from "../e2e/bench-measured.ts";

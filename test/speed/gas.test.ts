@@ -1,7 +1,7 @@
 /** The processor time that gas pays for, and the time of the most expensive commands. */
 import test from "ava";
-import { gasCases } from "../../bench/parts/gas-cases.ts";
-import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../bench/parts/gas-price.ts";
+import { gasCases } from "../../bench/verbs/parts/gas-cases.ts";
+import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../bench/verbs/parts/gas-price.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts, importContracts } from "../../state-machine/contracts.ts";

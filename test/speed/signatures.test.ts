@@ -1,6 +1,6 @@
 /** The processor time of checking signatures. */
 import test from "ava";
-import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
+import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
 import { measured } from "../e2e/bench-measured.ts";
 import { runBench } from "../e2e/bench-process.ts";
 import { rowsOf } from "../e2e/bench-run-file.ts";

@@ -1,8 +1,8 @@
 /** The time of decoding stored values, for a unit of gas, stays within a multiple of a transfer's. */
 import test from "ava";
-import { payloadOf, transferCall } from "../../bench/harness/money-accounts.ts";
-import { createRandom } from "../../bench/harness/random.ts";
-import { startMoneyMachine } from "../../bench/parts/bench-machine.ts";
+import { payloadOf, transferCall } from "../../bench/load/money-accounts.ts";
+import { createRandom } from "../../bench/load/random.ts";
+import { startMoneyMachine } from "../../bench/verbs/parts/bench-machine.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { decodings } from "../state-machine/total/decoded-values.ts";

@@ -109,7 +109,7 @@ test("the gate's lint finds sleeps and clocks, also in a helper that a file load
 });
 
 test("a change touches the areas that name its folder, or that load it", (t) => {
-  t.deepEqual(areasTouchedBy(["bench/check.ts"]), ["bench"]);
+  t.deepEqual(areasTouchedBy(["bench/verbs/check.ts"]), ["bench"]);
   t.deepEqual(areasTouchedBy(["transport/frame.ts", "sdk/types.ts"]), ["gateway", "nodes"]);
   t.deepEqual(areasTouchedBy(["test/history/world.ts"]), ["gateway"]);
   t.deepEqual(areasTouchedBy(["LICENSE", "benchmarks.txt"]), []);

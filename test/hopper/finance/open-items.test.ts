@@ -1,7 +1,7 @@
-/** The commands of the examples cost about the same however many items are open. `node bench/open-items.ts` measures their time. */
+/** The commands of the examples cost about the same however many items are open. `node test/hopper/finance/open-items.ts` measures their time. */
 import test from "ava";
-import { bookLoad, holdsLoad } from "../../../bench/open-items.ts";
 import { cases } from "../../search-size.ts";
+import { bookLoad, holdsLoad } from "./open-items.ts";
 
 for (const load of [bookLoad, holdsLoad]) {
   test(`${load.name}: gas does not grow with the open items`, (t) => {

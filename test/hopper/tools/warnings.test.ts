@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { junoEntry } from "../../../bench/harness/installation.ts";
+import { junoEntry } from "../../../bench/data/installation.ts";
 import { sourceFinder } from "../../../client/find-source.ts";
 import { analyse } from "../../../hopper/tools/analysis.ts";
 import { formatModule } from "../../../hopper/tools/format-module.ts";

@@ -1,6 +1,6 @@
 import { buildApplication, run } from "@stricli/core";
 import test from "ava";
-import { benchRoutes } from "../../../bench/verbs.ts";
+import { benchRoutes } from "../../../bench/verbs/run-bench.ts";
 import type { Context } from "../../../cli/context.ts";
 import { argumentsOf, examplesOf } from "./examples.ts";
 import { copyFromCheckout, cover, example, given } from "./terminal.ts";

@@ -1,0 +1,106 @@
+/** The circumstances of a run, collected while it measures. Plain data, so that a measuring process can return it. */
+
+import type { Turn } from "../experiment/figures.ts";
+import type { Refusals } from "./refusals.ts";
+import type { WithTraits } from "./traits.ts";
+
+/** A cluster that the run has started. The counts cover its whole life, from its first leader on. */
+export type ClusterRecord = WithTraits & {
+  readonly name: string;
+  /** The layouts of threads that its nodes have. */
+  readonly layouts: readonly string[];
+  readonly timeoutScale: number;
+  /** The ways in which its nodes vote, and their batch delays. Nodes before version 0.10 report neither. */
+  readonly voting?: readonly string[];
+  readonly batchDelaysMs?: readonly number[];
+  /** With `--processes`: how many its nodes share. */
+  readonly processes?: number;
+  elections: number;
+  handOvers: number;
+  /** As in an observation, for a cluster that has none. */
+  otherPrograms?: number;
+  /** If it had a faulty member: a heading, and sentences that say what happened. */
+  story?: { readonly title: string; readonly lines: readonly string[] };
+};
+
+/** How much of each resource a measurement has used, from 0 to 1. */
+export type Usage = {
+  /** Of the busiest machine, including other programs. */
+  readonly cores: number;
+  readonly generator: number;
+  /** Of the busiest thread of any node. */
+  readonly thread: number;
+  /** The part of the time in which the slowest node was syncing. */
+  readonly disk: number;
+  /** Of the thread that delays links. */
+  readonly relays: number;
+  /** Of the leader's link, if its rate is known. */
+  readonly link: number;
+};
+
+/** One run of one measurement. */
+export type Observation = WithTraits & {
+  readonly name: string;
+  readonly usage: Usage;
+  readonly threadName: string;
+  /** By bound on work, the part of the time in which it kept commands waiting at the leader. Absent before version 0.11. */
+  readonly held?: Readonly<Record<string, number>>;
+  /** The part of this machine that neither the nodes nor the benchmark have used, and that was not idle. */
+  readonly otherPrograms: number;
+  /** With `--hosts`, the same for each host; `otherPrograms` is then the highest. Absent up to version 0.12. */
+  readonly otherProgramsByHost?: Readonly<Record<string, number>>;
+  /** Without this, a gateway counts among the other programs: before version 0.7, and where its time cannot be read. */
+  readonly isGatewayDeducted?: boolean;
+  /** Without this, a thread's time includes its waits, except on Linux: before version 0.8. */
+  readonly omitsWaits?: boolean;
+  /** A steady rate that was sustained has reached no limit. */
+  readonly load: "flood" | "sustained" | "saturating";
+  readonly leaderChanges: number;
+  readonly cpuUsPerCommand: number;
+};
+
+export type WarmUpRecord = WithTraits & {
+  readonly name: string;
+  readonly commands: number;
+  readonly seconds: number;
+  readonly isWarm: boolean;
+};
+
+/** The part of a journal that the run file keeps. */
+export type Conditions = {
+  readonly clusters: ClusterRecord[];
+  readonly warmUps: WarmUpRecord[];
+  readonly observations: Observation[];
+  /** Measurements without a cluster; absent before version 0.8. */
+  readonly parts?: Pick<Observation, "name" | "otherPrograms">[];
+};
+
+export type Journal = Required<Conditions> & {
+  /** Of variants that failed, while the others went on. */
+  readonly errors: string[];
+  /** Of the two sides of a comparison. */
+  readonly turns: Turn[];
+  /** Of each measurement, if the workload allows refusals. */
+  readonly refusals: Refusals[];
+  readonly logs: { readonly name: string; readonly text: string }[];
+};
+
+export function createJournal(): Journal {
+  return { clusters: [], warmUps: [], observations: [], parts: [], errors: [], turns: [], refusals: [], logs: [] };
+}
+
+export function appendJournal(journal: Journal, more: Journal): void {
+  journal.clusters.push(...more.clusters);
+  journal.warmUps.push(...more.warmUps);
+  journal.observations.push(...more.observations);
+  journal.parts.push(...more.parts);
+  journal.errors.push(...more.errors);
+  journal.turns.push(...more.turns);
+  journal.refusals.push(...more.refusals);
+  journal.logs.push(...more.logs);
+}
+
+/** Adds a measurement's refusals to those of the run. Warm-ups are not recorded. */
+export function recordRefusals(journal: Journal, { refusals }: { readonly refusals?: Refusals | undefined }): void {
+  if (refusals !== undefined) journal.refusals.push(refusals);
+}

@@ -1,0 +1,108 @@
+/** Writes a run's files: everything as JSON, and the rows as CSV with the setup in each line. */
+
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { csvOf } from "../../gateway/csv.ts";
+import type { Comparison } from "./comparison.ts";
+import type { Conditions } from "./journal.ts";
+import type { Refusals } from "./refusals.ts";
+import type { Row, Summary } from "./series.ts";
+import { summarize } from "./series.ts";
+import type { Setup } from "./setup.ts";
+
+export type Settings = Readonly<Record<string, number | string | boolean | readonly number[] | readonly string[]>>;
+
+/** The result of a benchmark. */
+export type Measured = {
+  /** Settings of the run, from flags and defaults. */
+  readonly settings: Settings;
+  readonly rows: readonly Row[];
+  /** Values over time; the summary leaves them out. */
+  readonly samples: readonly Row[];
+  /** Reasons why the run is incomplete; empty for a good run. */
+  readonly errors: readonly string[];
+  /** Facts that a reader of the figures needs. */
+  readonly notes: readonly string[];
+  /** Absent before version 0.6. */
+  readonly conditions?: Conditions;
+  /** Of a sweep with two sides; absent before version 0.11. */
+  readonly comparison?: Comparison;
+  /** Of all measurements together, if the workload allows refusals. */
+  readonly refusals?: Refusals;
+};
+
+export type RunFile = Measured & {
+  readonly format: 1;
+  readonly benchmark: string;
+  readonly setup: Setup;
+  readonly summary: readonly Summary[];
+};
+
+export function runFileOf(benchmark: string, setup: Setup, measured: Measured): RunFile {
+  return { format: 1, benchmark, setup, ...measured, summary: summarize(measured.rows) };
+}
+
+/** Writes `NAME.json`, `NAME.csv` and, where there are samples, `NAME-samples.csv`; returns their paths. */
+export function writeRunFile(folder: string, file: RunFile): string[] {
+  mkdirSync(folder, { recursive: true });
+  const json = join(folder, `${file.benchmark}.json`);
+  const csv = join(folder, `${file.benchmark}.csv`);
+  writeFileSync(json, renderJson(file));
+  writeFileSync(csv, renderCsv(file.rows, file.setup, file.settings));
+  if (file.samples.length === 0) return [json, csv];
+  const samples = join(folder, `${file.benchmark}-samples.csv`);
+  // Thousands of samples: they name only the run, whose setup is in the JSON.
+  writeFileSync(samples, renderCsv(file.samples, file.setup, undefined, ["startedAt", "commit"]));
+  return [json, csv, samples];
+}
+
+/** Indented JSON with each row and summary on one line, which keeps diffs short. */
+export function renderJson({ rows, samples, summary, ...head }: RunFile): string {
+  const list = (items: readonly object[]) => items.map((item) => `\n    ${JSON.stringify(item)}`).join(",");
+  const lists = Object.entries({ summary, rows, samples }).map(
+    ([name, items]) => `  ${JSON.stringify(name)}: [${list(items)}${items.length > 0 ? "\n  " : ""}]`,
+  );
+  return `${JSON.stringify(head, null, 2).slice(0, -2)},\n${lists.join(",\n")}\n}\n`;
+}
+
+type Fact = Exclude<keyof Setup, "hosts" | "physicalCores" | "storage" | "syncMs">;
+
+const columns = ["series", "xName", "x", "run", "metric", "unit", "value"] as const;
+const setupColumns: readonly Fact[] = [
+  "startedAt",
+  "commit",
+  "dirty",
+  "engine",
+  "cpu",
+  "cores",
+  "memoryGiB",
+  "governor",
+  "system",
+  "node",
+  "juno",
+  "seed",
+  "load",
+  "placed",
+  "packages",
+];
+
+/** CSV with a header; the setup is in each line, so that files can be concatenated. */
+export function renderCsv(
+  rows: readonly Row[],
+  setup: Setup,
+  settings?: Settings,
+  facts: readonly Fact[] = setupColumns,
+): string {
+  const values = facts.map((column) => factText(setup[column]));
+  const asked =
+    settings === undefined ? {} : { workload: String(settings.workload ?? ""), settings: JSON.stringify(settings) };
+  const lines = rows.map((row) => [...columns.map((column) => row[column]), ...values, ...Object.values(asked)]);
+  return csvOf([[...columns, ...facts, ...Object.keys(asked)], ...lines], false);
+}
+
+function factText(fact: Setup[Fact]): string | number | boolean {
+  if (typeof fact !== "object") return fact;
+  return Object.entries(fact)
+    .map(([name, version]) => `${name} ${version}`)
+    .join(" ");
+}

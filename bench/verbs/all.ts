@@ -1,0 +1,167 @@
+/** `juno bench all`: every figure of docs/performance.md into one folder. */
+
+import { join } from "node:path";
+import { type Context, fail } from "../../cli/context.ts";
+import { exitCodes } from "../../cli/exit-codes.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { packageRoot } from "../data/installation.ts";
+import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "../experiment/session.ts";
+import { flawOfSharedRun } from "../experiment/shared-processes.ts";
+import { isPossibleHere } from "../faults/fault-kinds.ts";
+import { floodSeconds } from "../load/measure-flood.ts";
+import { readNodeSettings } from "../testbed/node-settings.ts";
+import { againstBenchmark, comparisonFlags } from "./against.ts";
+import { checkBenchmark } from "./check.ts";
+import { coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { faultsBenchmark, floodBenchmark } from "./flood.ts";
+import { gasBenchmark } from "./gas.ts";
+import { historyBenchmark } from "./history.ts";
+import { hopperBenchmark } from "./hopper.ts";
+import { hostSizesBenchmark, hostsBenchmark } from "./hosts.ts";
+import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
+import { microBenchmark } from "./micro.ts";
+import { peersBenchmark } from "./peers.ts";
+import { recoveryBenchmark } from "./recovery.ts";
+import { type PartName, publishedParts } from "./routes/flags.ts";
+import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
+
+export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
+
+/** Of measurements that the README does not show. Its floods last `floodSeconds`. */
+const seconds = 3;
+/** The fewest whose median ignores one disturbed run. */
+const runs = 3;
+/** Eight slices. A shared processor can stay slow for seconds, so with two slices a speed-up may be far above the ideal. */
+const speedUpSeconds = 12;
+
+/** `recovery` covers a leader that only stops. */
+const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
+
+/** The parts that run without `--only`. */
+export function defaultParts(against: string | undefined): readonly PartName[] {
+  return against === undefined ? publishedParts : [...publishedParts, "against"];
+}
+
+/** False if the settings need a process for each node. */
+export function mayShareProcesses(set: readonly string[], env: Context["process"]["env"]): boolean {
+  try {
+    return flawOfSharedRun({}, readNodeSettings(set, env)) === undefined;
+  } catch {
+    // Each part reports a wrong setting itself.
+    return false;
+  }
+}
+
+export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
+  const chosen: readonly PartName[] = only ?? defaultParts(against);
+  const parts = partsOf(
+    context,
+    { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) },
+    against,
+    only === undefined,
+  );
+  if (only === undefined && !flags.quick)
+    context.process.stderr.write("Estimated duration of all parts: about two hours.\n");
+  const signals = listenToStopSignals();
+  const failed: PartName[] = [];
+  let areAllRefused = true;
+  for (const name of chosen) {
+    if (signals.stop.aborted) break;
+    const startedAt = performance.now();
+    const hasPassed = await parts[name]();
+    if (!hasPassed) failed.push(name);
+    areAllRefused &&= !hasPassed && context.process.exitCode === exitCodes.usage;
+    context.process.stderr.write(`all: ${name} took ${Math.round((performance.now() - startedAt) / 1000)} s\n`);
+  }
+  signals.dispose();
+  const code = areAllRefused ? exitCodes.usage : exitCodes.failed;
+  if (failed.length > 0) fail(context, code, `all: some parts failed; repeat them with --only ${failed.join(",")}`);
+}
+
+/** Each part resolves with false if it fails. */
+function partsOf(
+  context: Context,
+  common: CommonFlags,
+  against: string | undefined,
+  maySkip: boolean,
+): Record<PartName, () => Promise<boolean>> {
+  /** `sizes` replace the benchmark's defaults, except in the quick form. */
+  const part =
+    <Flags extends CommonFlags>(
+      benchmark: Benchmark<Flags>,
+      flags: NoInfer<Flags>,
+      sizes: Partial<NoInfer<Flags>> = {},
+    ) =>
+    () =>
+      // The parser gives a flag that was left out the value undefined.
+      runBenchmark(
+        context,
+        { ...benchmark, maySkip },
+        common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs },
+      );
+  const onFour = { ...common, nodes: 4 };
+  // The demo warms a cluster up in a third of the time. `peers` measures std/money.
+  const demo = { ...common, workload: "demo" };
+  const setting = (key: string, value: string): string[] => [
+    ...(common.set ?? []).filter((text) => !text.startsWith(`${key}=`)),
+    `${key}=${value}`,
+  ];
+  const timed = { seconds: floodSeconds, runs };
+  // 64 processes need too much memory.
+  const mayShare = mayShareProcesses(common.set ?? [], context.process.env);
+  const continents = join(packageRoot, "examples", "regions", "continents.toml");
+  const smallbank = join(packageRoot, "examples", "workload", "smallbank.mjs");
+  return {
+    peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
+    check: part(checkBenchmark, common, { commands: 4000 }),
+    against: against === undefined ? async () => true : part(againstBenchmark, comparisonFlags(onFour, against)),
+    hosts: part(hostsBenchmark, { ...demo, nodes: [4] }, { seconds, runs }),
+    "host-sizes": part(
+      hostSizesBenchmark,
+      // With shorter timeouts, the copies of late commands take much of each link.
+      { ...demo, nodes: [4, 7, 10, 16], set: setting("consensus.timeoutScale", "4") },
+      { seconds: floodSeconds, runs, warmUp: 12 },
+    ),
+    cores: part(coresBenchmark, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
+    spread: part(
+      spreadBenchmark,
+      { ...demo, nodes: 4, only: ["validator", "pool"], set: setting("threads.layout", "spread") },
+      { seconds: speedUpSeconds },
+    ),
+    throughput: mayShare
+      ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] })
+      : part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] }),
+    separate: part(separateBenchmark, demo, { ...timed, nodes: [4, 8, 12, 16, 20] }),
+    smallbank: part(
+      smallbankBenchmark,
+      { ...common, workload: smallbank, ...(mayShare && { processes: "auto" }) },
+      { accounts: 10_000, keys: 16, nodes: [4, 8, 16], seconds: 5, runs },
+    ),
+    latency: part(
+      latencyBenchmark,
+      { ...demo, via: ["library", "gateway"] },
+      { rates: [200, 1000, 2500, 4000, 8000, 10_000], seconds },
+    ),
+    sizes: part(
+      sizesBenchmark,
+      { ...demo, via: ["library"], ...(mayShare && { processes: "auto" }) },
+      { nodes: mayShare ? [4, 16, 64] : [4, 16], rates: [50, 200, 500, 1500, 4000, 8000], seconds: 5, runs },
+    ),
+    flood: part(
+      floodBenchmark,
+      { ...demo, open: [1, 8, 64, 512, 4096], batched: false, every: 500 },
+      { seconds: floodSeconds, runs },
+    ),
+    recovery: part(
+      recoveryBenchmark,
+      { ...onFour, rate: 500, fault: (["kill", "freeze"] as const).filter(isPossibleHere) },
+      { runs },
+    ),
+    faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),
+    regions: part(regionsBenchmark, { ...demo, regions: continents, rates: [5, 500] }),
+    history: part(historyBenchmark, common, { entries: [60_000, 200_000] }),
+    hopper: part(hopperBenchmark, common, { runs: 5 }),
+    micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
+    gas: part(gasBenchmark, common, { runs: 3 }),
+  };
+}

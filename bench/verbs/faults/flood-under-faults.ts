@@ -1,0 +1,243 @@
+/** `juno bench flood --fault`: floods each cluster first without its fault and then with it, and compares the rates. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Stop } from "../../../cli/stop.ts";
+import { recordRefusals } from "../../data/journal.ts";
+import { mergeRefusals, type Refusals, refusalFigures } from "../../data/refusals.ts";
+import type { Measured } from "../../data/run-file.ts";
+import { summarize } from "../../data/series.ts";
+import type { Measurement } from "../../data/traits.ts";
+import { startSecondsOf, warmUpSecondsOf } from "../../experiment/durations.ts";
+import { comparedRefusals, type Turn } from "../../experiment/figures.ts";
+import { observe } from "../../experiment/observe.ts";
+import { type Figure, leaderRegionIn } from "../../experiment/region-figures.ts";
+import type { Session } from "../../experiment/session.ts";
+import {
+  checkUse,
+  runsOf,
+  sweepSettings,
+  type VariantCluster,
+  variantsOf,
+  withMoreTraits,
+} from "../../experiment/sweep.ts";
+import { connectionsOf, inTurns, sharedCountsOf } from "../../experiment/take-turns.ts";
+import { warmUp } from "../../experiment/warm-up.ts";
+import { faultKinds, requirePossible } from "../../faults/fault-kinds.ts";
+import {
+  type EndedFault,
+  type FaultyCluster,
+  requireTolerance,
+  requireWholeLog,
+  startFaultyCluster,
+} from "../../faults/faulty-cluster.ts";
+import { commandsInFlight, type Flood } from "../../load/generator.ts";
+import { extentsOf, floodSeconds, measureFlood } from "../../load/measure-flood.ts";
+import { settingsOf } from "../../load/workloads.ts";
+import { requireOpenFiles } from "../../testbed/bench-cluster.ts";
+import { sharedWorkloadOf } from "../../testbed/local-generators.ts";
+import type { FloodFlags } from "../flood.ts";
+import type { Fault } from "../routes/flags.ts";
+import { rateBetween, steadyRate, type Total, windowMs, worstRate } from "./answer-rates.ts";
+import { calmMetric, lateChanges, shareMetrics } from "./share-report.ts";
+
+/** Long enough to replace a censoring leader or restart a follower, and to measure the rate afterwards. */
+const faultSeconds = 20;
+/** The fault begins when the flood has reached its full rate. */
+const leadInSeconds = 1;
+const auditSeconds = 5;
+const countEveryMs = 100;
+/** A rate over a shorter time depends on single batches. */
+const spanMsMin = 1000;
+
+type TimedFlood = Flood & { readonly seconds: number };
+
+export async function floodUnderFaults(
+  flags: FloodFlags,
+  faults: readonly Fault[],
+  session: Session,
+): Promise<Measured> {
+  const runs = runsOf(flags);
+  const { seconds = flags.quick ? windowMs / 1000 : faultSeconds } = flags;
+  checkFlags(flags, faults, seconds);
+  requireWholeLog(session);
+  const calmSeconds = flags.quick ? 1 : Math.min(seconds, floodSeconds);
+  const batched = flags.batched || flags.batch !== undefined;
+  const workload = sharedWorkloadOf(flags, session);
+  const use = { ...flags, workload };
+  await checkUse(use);
+  const extents = extentsOf(flags);
+  const variants = variantsOf(flags, session);
+  for (const variant of variants) requireOpenFiles(connectionsOf({ variant, use }));
+  const turns = variants.flatMap((variant) => {
+    const flood = { batched, open: variant.open, batch: variant.batch, seconds };
+    return faults.map((fault) => {
+      const faulty = { ...variant, ...withMoreTraits(variant, { fault }) };
+      return { name: faulty.label, fault, variant: faulty, flood };
+    });
+  });
+  const [inFlight, ...otherLoads] = new Set(turns.map(({ flood }) => commandsInFlight(workload, flood)));
+  const settings = {
+    ...settingsOf(workload),
+    ...sweepSettings(flags, variants),
+    ...(inFlight !== undefined && otherLoads.length === 0 && { inFlight }),
+    ...extents.settings,
+    fault: faults,
+    seconds,
+    calmSeconds,
+    runs,
+    batched,
+  };
+  const runSeconds = turns.reduce((sum, { variant: { nodes }, flood }) => {
+    const size = { nodes, workload };
+    return (
+      sum + startSecondsOf(size) + warmUpSecondsOf(size, [flood], extents.warmUp) + calmSeconds + seconds + auditSeconds
+    );
+  }, 0);
+  session.plan(settings, runs * runSeconds);
+  const rows = session.keptRows();
+  const samples = session.keptRows("samples");
+  const counts = sharedCountsOf(turns);
+  await inTurns(turns, runs, session, async (turn, run) => {
+    const { name, fault, variant, flood } = turn;
+    const { traits } = variant;
+    await using faulty = await startFaultyCluster(faultKinds[fault], variant, use, session);
+    const sharedCounts = counts.get(turn);
+    await warmUp(faulty.cluster, { name, traits, floods: [flood], extent: extents.warmUp, sharedCounts }, session);
+    const calmFlood = { ...flood, seconds: calmSeconds };
+    const { calm, regional } = await floodWithoutFault(faulty, calmFlood, { name, traits }, session);
+    const measured = await floodWithFault(faulty, flood);
+    const { totals, fromMs, toMs, ended } = measured;
+    recordRefusals(session.journal, measured);
+    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
+      rows.push({ series: name, traits, xName: "", x: "", run, metric, unit, value });
+    for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
+      const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);
+      samples.push({
+        series: name,
+        xName: "time from the fault (ms)",
+        x,
+        run,
+        metric: "throughput",
+        unit: "commands/s",
+        value,
+      });
+    }
+    if (variant.side)
+      session.journal.turns.push({ side: variant.side, name, run, ...comparedOf(calm, measured, regional) });
+    const rate = Math.round(rateBetween(totals, fromMs, toMs));
+    session.say(`run ${run} of ${runs}, ${name}: ${rate}/s with the fault, ${Math.round(calm)}/s without`);
+  });
+  const notes = [
+    "a share is the honest clients' rate with the fault, divided by their rate on the same cluster just before.",
+    ...(faults.includes("censor") ? ["the shares under censor are those of the clients that the leader serves."] : []),
+    ...lateChanges(summarize(rows)).map((sentence) => sentence.replace(/^W/, "w")),
+    ...(runs === 1 && turns.length > 1
+      ? ["a share varies from run to run, so one run cannot rank the faults; use --runs 3 or more."]
+      : []),
+  ];
+  return { settings, rows, samples, errors: [], notes };
+}
+
+function checkFlags(flags: FloodFlags, faults: readonly Fault[], seconds: number): void {
+  for (const nodes of flags.nodes ?? []) requireTolerance(nodes);
+  requirePossible(faults, flags);
+  if (flags.down?.some((count) => count > 0))
+    throw new Stop("a fault needs all nodes running; leave out --down or --fault");
+  if (flags.commands !== undefined) throw new Stop("a fault lasts for a time; use --seconds instead of --commands");
+  if (seconds * 1000 < windowMs) throw new Stop("--fault reports the worst five seconds; use --seconds 5 or more");
+}
+
+/** Records the generators' running totals until it is disposed. It asks no node, since a faulty one may not answer. */
+function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposable {
+  const count = async (): Promise<void> => {
+    const counts = await Promise.all(generators.map((generator) => generator.answered?.()));
+    totals.push({ atMs: performance.now(), answered: counts.reduce((sum, own) => sum + (own?.all ?? 0), 0) });
+  };
+  // If a generator has failed, its flood reports that.
+  const tryToCount = (): void => void count().catch(() => undefined);
+  tryToCount();
+  return setInterval(tryToCount, countEveryMs);
+}
+
+/** Measures the rate as under the fault: while the flood runs at its full rate. */
+async function floodWithoutFault(
+  { cluster }: FaultyCluster,
+  flood: TimedFlood,
+  measurement: Measurement,
+  { journal }: Session,
+): Promise<{ readonly calm: number; readonly regional: readonly Figure[] }> {
+  const totals: Total[] = [];
+  using _counting = countAnswers(cluster, totals);
+  const { commandsPerSecond, regional } = await observe(cluster, flood, measurement, journal);
+  return { calm: steadyRate(totals, 1000 * leadInSeconds) ?? commandsPerSecond, regional };
+}
+
+type Faulted = {
+  readonly totals: Total[];
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly ended: EndedFault;
+  readonly refusals: Refusals | undefined;
+};
+
+async function floodWithFault(
+  { cluster, settleMsMax, prepareRun }: FaultyCluster,
+  flood: TimedFlood,
+): Promise<Faulted> {
+  const { begin, audit } = await prepareRun();
+  const totals: Total[] = [];
+  using _counting = countAnswers(cluster, totals);
+  let answered = 0;
+  let refusals: Refusals | undefined;
+  const send = async (seconds: number): Promise<void> => {
+    // The processor time of a frozen node cannot be read on every system.
+    const tally = await measureFlood({ ...cluster, cpuMs: async () => 0 }, { ...flood, seconds });
+    answered += tally.commands - (tally.kinds?.queries.commands ?? 0);
+    refusals = mergeRefusals([refusals, tally.refusals]);
+  };
+  const plannedEndMs = performance.now() + 1000 * (leadInSeconds + flood.seconds);
+  const sending = send(leadInSeconds + flood.seconds);
+  await Promise.race([sending, sleep(1000 * leadInSeconds)]);
+  const fault = await begin();
+  // On a busy machine, a fault can take seconds to begin.
+  const toMs = Math.max(plannedEndMs, performance.now() + spanMsMin);
+  await sending;
+  while (performance.now() < toMs + (fault.isSettled() ? 0 : settleMsMax)) await send(1);
+  const ended = await fault.end();
+  await audit(answered, ended);
+  return { totals, fromMs: Math.min(ended.beganAt, toMs - spanMsMin), toMs, ended, refusals };
+}
+
+/** A comparison judges the rate under the fault, so that comes first. A stalled run counts as one answer, since a ratio needs more than none. */
+function comparedOf(
+  calm: number,
+  { totals, fromMs, toMs, ended, refusals }: Faulted,
+  regional: readonly Figure[],
+): Pick<Turn, "figures" | "leaderRegion"> {
+  const rate = Math.max(rateBetween(totals, fromMs, toMs), 1000 / (toMs - fromMs));
+  const [successful, ...shares] = comparedRefusals({ commandsPerSecond: rate, refusals });
+  const figures: Figure[] = [
+    ...(successful ? [successful] : []),
+    ["throughput", "commands/s", rate],
+    ...shares,
+    [calmMetric, "commands/s", calm],
+    [shareMetrics.whole, "times", rate / calm],
+    ...ended.figures.filter(([, unit]) => unit === "ms"),
+  ];
+  return { figures, leaderRegion: leaderRegionIn(regional) };
+}
+
+function rateFigures(calm: number, { totals, fromMs, toMs, ended, refusals }: Faulted): Figure[] {
+  const rate = rateBetween(totals, fromMs, toMs);
+  const figures: Figure[] = [
+    [calmMetric, "commands/s", calm],
+    ["throughput", "commands/s", rate],
+    [shareMetrics.whole, "times", rate / calm],
+    [shareMetrics.worst, "times", worstRate(totals, fromMs, toMs) / calm],
+    ...refusalFigures({ commandsPerSecond: rate, refusals }),
+  ];
+  const replacedMs = ended.beganAt + (ended.moments.replaced ?? Number.POSITIVE_INFINITY);
+  if (replacedMs + spanMsMin <= toMs)
+    figures.push([shareMetrics.afterwards, "times", rateBetween(totals, replacedMs, toMs) / calm]);
+  return figures;
+}

@@ -1,0 +1,91 @@
+/** `juno bench first`: floods and latency of the demo on one cluster, in two minutes. */
+
+import type { Measured, RunFile } from "../data/run-file.ts";
+import { floodEntrant } from "../experiment/flood-entrant.ts";
+import type { Observed } from "../experiment/observe.ts";
+import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import { estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
+import { extentsOf } from "../load/measure-flood.ts";
+import { demoOf } from "../load/workloads.ts";
+import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
+
+export type FirstFlags = CommonFlags & {
+  readonly nodes: number;
+  readonly commands?: number;
+  readonly threads?: number;
+};
+
+const full = { commands: 5000, runs: 5, alone: 200 };
+const quick = { commands: 1000, runs: 2, alone: 50 };
+
+export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", headline: /./, measure, pictures };
+
+async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
+  const base = flags.quick ? quick : full;
+  const { nodes } = flags;
+  const commands = flags.commands ?? base.commands;
+  const runs = flags.runs ?? base.runs;
+  const alone = Math.min(base.alone, commands);
+  const rows = session.keptRows();
+  const record = (figures: Observed, sending: string, run: number): void => {
+    const row = (metric: string, unit: string, value: number) =>
+      rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
+    if (sending === "one at a time") {
+      row("one command at a time, p50", "ms", figures.p50Ms);
+      row("one command at a time, p99", "ms", figures.p99Ms);
+    } else row(`${sending} test:${commands}`, "commands/s", figures.commandsPerSecond);
+    row(`CPU of all nodes, ${sending}`, "µs/command", figures.cpuUsPerCommand);
+  };
+  const floods = {
+    batch: { batched: true, count: commands },
+    many: { batched: false, count: commands },
+    "one at a time": { batched: false, open: 1, count: alone },
+  };
+  const variant = { label: "", nodes, set: session.set };
+  const entrant = floodEntrant(
+    { name: "", variant, use: { ...flags, workload: demoOf(1) }, runs, floods, record },
+    session,
+  );
+  const extents = extentsOf({ ...flags, commands });
+  const settings = { nodes, ...extents.settings, runs, alone };
+  const turns = { entrants: [entrant], runs, warmUp: extents.warmUp };
+  session.plan(settings, estimatedSeconds(turns, session));
+  await takeTurns(turns, session);
+  rows.sort((a, b) => order(a.metric) - order(b.metric));
+  return { settings, rows, samples: [], errors: [], notes: [] };
+}
+
+const metricsInOrder = [
+  "batch test",
+  "many test",
+  "one command at a time, p50",
+  "one command at a time, p99",
+  "CPU of all nodes, batch",
+  "CPU of all nodes, many",
+  "CPU of all nodes, one",
+];
+
+function order(metric: string): number {
+  return metricsInOrder.findIndex((start) => metric.startsWith(start));
+}
+
+function pictures({ setup, settings, summary }: RunFile): Picture[] {
+  const panel = (title: string, unit: string): Panel => {
+    const points = pointsOf(summary.filter((one) => one.unit === unit).map((one) => ({ ...one, series: one.metric })));
+    const axis = { title: unit };
+    return { title, height: 120, width: 260, x: axis, y: axis, marks: [{ kind: "bar", points }] };
+  };
+  const panels = [
+    panel("Rate of floods", "commands/s"),
+    panel("Latency, one at a time", "ms"),
+    panel("Processor time of all nodes", "µs/command"),
+  ];
+  return [
+    picture(
+      "first",
+      setup,
+      { question: "First figures", load: `the demo's transfers on ${settings.nodes} nodes` },
+      panels,
+    ),
+  ];
+}

@@ -1,0 +1,15 @@
+/** Loads benchmarks on demand, so that a verb starts without the imports of all others. */
+import type { Context } from "../../../cli/context.ts";
+import type { Benchmark, CommonFlags } from "../../experiment/session.ts";
+
+export type Loader<Flags> = () => Promise<(this: Context, flags: Flags) => Promise<void>>;
+
+/** Loads a benchmark and its imports when its verb runs. */
+export function loaderOf<Flags extends CommonFlags>(load: () => Promise<Benchmark<Flags>>): Loader<Flags> {
+  return async () => {
+    const [{ runBenchmark }, benchmark] = await Promise.all([import("../../experiment/session.ts"), load()]);
+    return async function (flags) {
+      await runBenchmark(this, benchmark, flags);
+    };
+  };
+}
