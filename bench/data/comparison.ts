@@ -1,8 +1,6 @@
 /** Pairs the turns of two sides by their run, and gives each figure a ratio, and each load a verdict. */
 
-import { type Turn, withoutSide } from "../experiment/figures.ts";
-import { at } from "../load/workloads.ts";
-import { isSecondFaster } from "../report/comparison-report.ts";
+import { at } from "./at.ts";
 import {
   comparisonRisk,
   type Interval,
@@ -17,6 +15,7 @@ import { sideThatRefusesMore } from "./refuses-more.ts";
 import type { Settings } from "./run-file.ts";
 import { spreadOf } from "./series.ts";
 import type { Revision } from "./setup.ts";
+import { type Turn, withoutSide } from "./turn.ts";
 
 export type FigureRatio = Interval & {
   readonly metric: string;
@@ -131,4 +130,9 @@ function figuresOf(pairs: readonly Pair[]): Omit<FigureRatio, keyof Interval>[] 
 
 function isPositive(value: number): boolean {
   return value > 0 && Number.isFinite(value);
+}
+
+/** Whether a verdict of `higher` or `lower` about a figure with this unit favours the second side. */
+export function isSecondFaster(verdict: ComparedLoad["verdict"], unit: string): boolean {
+  return verdict === (unit.endsWith("/s") ? "higher" : "lower");
 }

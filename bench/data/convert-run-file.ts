@@ -1,10 +1,16 @@
 /** Brings a run file of any version into today's form, as it is read. Its values stay as they were measured. */
 
-import { type Stage, stageMetric } from "../experiment/stages.ts";
-import { victimMetric } from "../faults/fault.ts";
-import { ceilingMetric, validatorSeries } from "../verbs/cores/figures.ts";
-import { waitMetric } from "../verbs/faults/recovery-pictures.ts";
-import { seriesName, titles, unansweredMetric } from "../verbs/latency/rate-table.ts";
+import {
+  ceilingMetric,
+  type Stage,
+  seriesName,
+  stageMetric,
+  titles,
+  unansweredMetric,
+  validatorSeries,
+  victimMetric,
+  waitMetric,
+} from "./metrics.ts";
 import { withTraits } from "./old-labels.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary } from "./series.ts";

@@ -1,8 +1,8 @@
 /** The circumstances of a run, collected while it measures. Plain data, so that a measuring process can return it. */
 
-import type { Turn } from "../experiment/figures.ts";
 import type { Refusals } from "./refusals.ts";
 import type { WithTraits } from "./traits.ts";
+import type { Turn } from "./turn.ts";
 
 /** A cluster that the run has started. The counts cover its whole life, from its first leader on. */
 export type ClusterRecord = WithTraits & {

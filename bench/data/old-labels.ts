@@ -1,5 +1,5 @@
 /** Recovers the traits of run files up to version 0.13, which have only labels. The words here are theirs, and never change. */
-import { faultNames } from "../verbs/routes/flags.ts";
+import { faultNames } from "./axes.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Row } from "./series.ts";
 import type { Measurement, Traits, WithTraits } from "./traits.ts";

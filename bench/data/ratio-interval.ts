@@ -4,7 +4,7 @@
  * The estimate is a trimmed mean of their logarithms. Its interval is Student's, with the winsorized variance (Tukey and McLaughlin).
  * It is widened for the lasting difference between two clusters, which their turns cannot show.
  */
-import { runsMax } from "../verbs/routes/flags.ts";
+import { runsMax } from "./axes.ts";
 
 export type Interval = { readonly ratio: number; readonly low: number; readonly high: number };
 

@@ -1,6 +1,6 @@
 /** Counts the refused commands and queries of a workload that exports `allowRefusals`, and turns the counts into figures. */
 import { printable } from "../../cluster/status/printable.ts";
-import type { Figure } from "../experiment/region-figures.ts";
+import type { Figure } from "./series.ts";
 
 /** Of one or several measurements. `reasons` begins with the most frequent one, and may leave out rare ones. */
 export type Refusals = {

@@ -79,3 +79,5 @@ function lineOf({ metric, series }: Summary): string {
 function compareX(a: number | string, b: number | string): number {
   return typeof a === "number" && typeof b === "number" ? a - b : 0;
 }
+
+export type Figure = readonly [metric: string, unit: string, value: number];

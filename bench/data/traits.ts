@@ -3,7 +3,7 @@
  *
  * Rule  findings, tables and pictures decide by traits. A label is made from them, is only shown, and may be reworded
  */
-import type { Fault, Via } from "../verbs/routes/flags.ts";
+import type { Fault, Via } from "./axes.ts";
 
 export type Traits = {
   /** In a picture of several runs: the label of the run. */

@@ -1,9 +1,10 @@
 /** Rough durations of benchmarks, from the costs on the slow machine of docs/performance.md. Only the opening message uses them. */
 import { availableProcessors } from "../../config/available-processors.ts";
 import type { Flood } from "../load/generator.ts";
+import type { WarmUp } from "../load/keep-open.ts";
 import { warmUpCommands, warmUpSecondsMax } from "../load/measure-flood.ts";
 import type { Workload } from "../load/workloads.ts";
-import { type WarmUp, warmUpSecondsMin } from "./warm-up.ts";
+import { warmUpSecondsMin } from "./warm-up.ts";
 
 type Size = { readonly nodes: number; readonly processes?: number; readonly workload: Workload };
 

@@ -1,30 +1,14 @@
-/** A comparison has two *sides*: the checkouts of `--against`, or the only two variants of a sweep. These are the figures of their turns. */
+/** The figures that verbs share: those by which two sides are compared, and the length of a flood. */
 
+import { lengthMetric } from "../data/metrics.ts";
 import { refusalFigures, refusalMetrics } from "../data/refusals.ts";
+import type { Figure } from "../data/series.ts";
+import type { Turn } from "../data/turn.ts";
+import type { LoadFigures } from "../load/keep-open.ts";
+import { isLowerBound } from "../load/lower-bound.ts";
 import { mixedFigures } from "../load/request-kinds.ts";
-import { isLowerBound } from "../verbs/latency/lower-bounds.ts";
 import type { Observed } from "./observe.ts";
-import { type Figure, leaderRegionIn } from "./region-figures.ts";
-
-/** `label` is part of the variant's label. Ratios divide the second side by the first. */
-export type Side = { readonly label: string; readonly isSecond: boolean };
-
-/** One run of one load on one side. */
-export type Turn = {
-  readonly side: Side;
-  /** Of the measurement, including the side's label. */
-  readonly name: string;
-  readonly run: number;
-  /** The verdict is about the first figure that all turns of the load have. */
-  readonly figures: readonly Figure[];
-  /** With `--regions`. */
-  readonly leaderRegion?: string | undefined;
-};
-
-/** The name that both sides of a measurement share. */
-export function withoutSide(name: string, side: Side | undefined): string {
-  return side === undefined ? name : `, ${name}, `.replace(`, ${side.label}, `, ", ").slice(2, -2);
-}
+import { leaderRegionIn } from "./region-figures.ts";
 
 /** The figures of a workload that allows refusals. The successful throughput comes first, so that a flood's verdict is about it. */
 export function comparedRefusals(tally: Parameters<typeof refusalFigures>[0]): Figure[] {
@@ -58,4 +42,12 @@ export function comparedOf(
     figures: figures.filter(([, unit, value]) => unit !== "ms" || !isLowerBound(value, observed.unanswered)),
     leaderRegion: leaderRegionIn(observed.regional),
   };
+}
+
+/** The commands and the time of which a flood's rate is the quotient. */
+export function lengthFigures({ commands, commandsPerSecond }: LoadFigures): Figure[] {
+  return [
+    ["commands in the flood", "commands", commands],
+    [lengthMetric, "s", commands && commands / commandsPerSecond],
+  ];
 }

@@ -1,6 +1,7 @@
 /** The floods of a variant's turn. `flood`, `throughput`, `first` and `hosts` differ only in what they send and record. */
 
 import type { Settings } from "../data/run-file.ts";
+import type { Figure } from "../data/series.ts";
 import { labelled } from "../data/series.ts";
 import { batchCommands, commandsInFlight, type Flood, isPromptFlood, openMin } from "../load/generator.ts";
 import type { Workload } from "../load/workloads.ts";
@@ -8,7 +9,6 @@ import { type Sample, watchNodes } from "../testbed/watch-nodes.ts";
 import { comparedOf } from "./figures.ts";
 import { type Observed, observe } from "./observe.ts";
 import { withQuietClient } from "./quiet-client.ts";
-import type { Figure } from "./region-figures.ts";
 import type { Session } from "./session.ts";
 import type { Entrant } from "./take-turns.ts";
 

@@ -1,6 +1,7 @@
 /** The leader's batch size, and the time of each of its threads for a command. */
+
+import type { Figure } from "../data/series.ts";
 import type { NodeReading } from "../testbed/machine.ts";
-import type { Figure } from "./region-figures.ts";
 
 /** Takes the readings of all nodes around a measurement. Empty if the leader has changed between them. */
 export function leaderFigures(

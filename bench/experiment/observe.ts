@@ -2,19 +2,20 @@
 
 import { availableProcessors } from "../../config/available-processors.ts";
 import { heldCounterOf, type WorkBound, workBounds } from "../../consensus/pacing/batching.ts";
+import { at } from "../data/at.ts";
 import { type Journal, recordRefusals, type Usage } from "../data/journal.ts";
 import type { Regions } from "../data/regions.ts";
+import type { Figure } from "../data/series.ts";
 import type { Measurement } from "../data/traits.ts";
 import type { Offer } from "../load/generator.ts";
 import { type FloodFigures, type Generated, measureFlood } from "../load/measure-flood.ts";
 import { isSaturated } from "../load/saturation.ts";
-import { at } from "../load/workloads.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { linkBytes } from "../testbed/links/network-namespace.ts";
 import { type NodeReading, watchOtherPrograms } from "../testbed/machine.ts";
 import type { OtherProgramsByHost } from "../testbed/remote/host-usage.ts";
 import { leaderFigures } from "./leader-figures.ts";
-import { type Figure, regionFigures } from "./region-figures.ts";
+import { regionFigures } from "./region-figures.ts";
 import { type Counted, countedBetween } from "./stages.ts";
 
 export type Observable = Generated &

@@ -1,8 +1,8 @@
 /** `flood --quiet-client`: how long a client with few, cheap commands waits next to a flood. */
 
+import type { Figure } from "../data/series.ts";
 import { createLatencyHistogram, percentileMs, recordMs } from "../load/hdr.ts";
 import { runOpenLoop } from "../load/open-loop.ts";
-import type { Figure } from "./region-figures.ts";
 
 /** Every ledger with contracts knows it, and it changes nothing. */
 export const quietCommand = "ObserveAccounts";

@@ -1,42 +1,18 @@
 /** Latencies by the client's region. A figure names its region in its metric, so it keeps the series and x of its measurement. */
 
+import { regionMetrics } from "../data/metrics.ts";
 import { type Regions, regionOf } from "../data/regions.ts";
-import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, percentileMs, recordMs } from "../load/hdr.ts";
+import type { Figure } from "../data/series.ts";
+import { percentileMs } from "../load/hdr.ts";
 import type { Answer } from "../load/open-loop.ts";
+import { createRegionLatencies, type RegionLatencies, recordOfKey } from "../load/region-latencies.ts";
 import { leastLatencyMs, type Voters } from "./least-latency.ts";
-
-/** In the order of the regions. */
-export type RegionLatencies = readonly LatencyHistogram[];
-export type Figure = readonly [metric: string, unit: string, value: number];
-
-export function regionMetrics(region: string): Readonly<Record<"p50" | "p99" | "least" | "ratio" | "leader", string>> {
-  return {
-    p50: `p50 from ${region}`,
-    p99: `p99 from ${region}`,
-    least: `least possible from ${region}`,
-    ratio: `p50 over the least from ${region}`,
-    leader: `leader in ${region}`,
-  };
-}
 
 /** Names the regions that these figures mark as having had the leader. */
 export function leaderRegionIn(figures: readonly Figure[]): string {
   const prefix = regionMetrics("").leader;
   const marks = figures.filter(([metric]) => metric.startsWith(prefix));
   return marks.map(([metric]) => metric.slice(prefix.length)).join();
-}
-
-export function createRegionLatencies({ names }: Regions): RegionLatencies {
-  return names.map(createLatencyHistogram);
-}
-
-export function recordOfKey(latencies: RegionLatencies, key: number, ms: number): void {
-  const histogram = latencies[key % latencies.length];
-  if (histogram !== undefined) recordMs(histogram, ms);
-}
-
-export function mergeRegionLatencies(all: readonly RegionLatencies[]): RegionLatencies {
-  return (all[0] ?? []).map((_, region) => mergeHistograms(all.map((latencies) => latencies[region] ?? {})));
 }
 
 /** For an open loop that sends with one key in each region, while all nodes run. */

@@ -1,8 +1,8 @@
 /** Decides whether the nodes of a benchmark can share processes. */
 import { Stop } from "../../cli/stop.ts";
 import { applicationsApart, oneThreadForAll } from "../../cluster/node/flaw-of-sharing.ts";
+import type { SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import type { NodeSettings } from "../testbed/node-settings.ts";
-import type { SweepFlags, WorkloadFlags } from "../verbs/routes/flags.ts";
 
 export type SharingFlags = Pick<SweepFlags, "processes" | "hosts"> &
   Pick<WorkloadFlags, "application"> & { readonly fault?: readonly string[] };

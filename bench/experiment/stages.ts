@@ -1,20 +1,6 @@
 /** Splits a median latency into stages, by the durations that the nodes have counted during the measurement. */
 import type { Durations, NodeStatus } from "../../cluster/status/node-status.ts";
-
-/** In the order of a command's path. The last one is what the others leave of the latency. */
-export const stageNames = [
-  // From when a command was due until the generator passed it to the library.
-  "sent late",
-  // At the leader, before and after the check of its signature.
-  "waiting for a batch",
-  // One stage: a write also waits for the sync before it, and a vote for its follower's disk, and the leader counts neither apart.
-  "syncs and votes",
-  "applying",
-  // Signing, the way to the leader and back, checking signatures, and the waits between threads.
-  "not attributed",
-] as const;
-export type Stage = (typeof stageNames)[number];
-export const stageMetric = "median by stage";
+import type { Stage } from "../data/metrics.ts";
 
 /** A node's durations between two readings, by name. */
 export type Counted = Readonly<Record<string, Durations>>;

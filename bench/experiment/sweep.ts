@@ -13,11 +13,13 @@ import { equalDelays } from "../data/regions.ts";
 import type { Settings } from "../data/run-file.ts";
 import { readStorage } from "../data/storage.ts";
 import { type Traits, variantLabel } from "../data/traits.ts";
+import type { Side } from "../data/turn.ts";
 import { generatorOf, type LoadGenerator } from "../load/generator.ts";
-import type { Generated, Target } from "../load/measure-flood.ts";
+import type { SweepFlags } from "../load/load-flags.ts";
+import type { Target } from "../load/measure-flood.ts";
 import { loadWorkload } from "../load/own-workload.ts";
 import { p99MsMaxIn } from "../load/saturation.ts";
-import type { Driver, Workload } from "../load/workloads.ts";
+import type { Workload } from "../load/workloads.ts";
 import {
   type BenchCluster,
   type BenchClusterOptions,
@@ -31,8 +33,7 @@ import { relayOptions } from "../testbed/links/delay-links.ts";
 import { startGeneratorThreads } from "../testbed/local-generators.ts";
 import { sharedLayout } from "../testbed/shared-layout.ts";
 import { connectSpareClient } from "../testbed/spare-client.ts";
-import type { SweepFlags } from "../verbs/routes/flags.ts";
-import type { Side } from "./figures.ts";
+import type { SweptCluster } from "../testbed/swept-cluster.ts";
 import type { Observable } from "./observe.ts";
 import { quietCommand } from "./quiet-client.ts";
 import type { CommonFlags, Session } from "./session.ts";
@@ -167,9 +168,6 @@ export function sweepSettings(flags: SweepFlags, [first]: readonly Variant[]): S
     ...(flags.audit && { audit: true }),
   };
 }
-
-/** It has a `driver` if its clients run on this thread. */
-export type SweptCluster = BenchCluster & Generated & Pick<Observable, "watchHosts"> & { readonly driver?: Driver };
 
 export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {
   readonly workload: Workload;

@@ -9,19 +9,20 @@ import { totalmem } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Stop } from "../../cli/stop.ts";
 import { openFilesLimit } from "../../config/open-files.ts";
+import { at } from "../data/at.ts";
 import { pairOf } from "../data/ratio-interval.ts";
+import { withoutSide } from "../data/turn.ts";
 import type { Flood } from "../load/generator.ts";
+import type { WarmUp } from "../load/keep-open.ts";
 import { measureFlood } from "../load/measure-flood.ts";
 import type { Random } from "../load/random.ts";
-import { at } from "../load/workloads.ts";
 import { openFilesOf, requireOpenFiles } from "../testbed/bench-cluster.ts";
 import { canSuspend } from "../testbed/machine.ts";
 import { watchNodes } from "../testbed/watch-nodes.ts";
 import { floodSecondsOf, startSecondsOf, warmUpSecondsOf } from "./durations.ts";
-import { withoutSide } from "./figures.ts";
 import { reasonOf, type Session } from "./session.ts";
 import { checkUse, processNodesOf, startVariant, type Use, type Variant, type VariantCluster } from "./sweep.ts";
-import { perMessage, type WarmUp, type WarmUpPlan, warmUp } from "./warm-up.ts";
+import { perMessage, type WarmUpPlan, warmUp } from "./warm-up.ts";
 
 /** A variant, and what to do in its turns. */
 export type Entrant = {

@@ -3,12 +3,9 @@
 import { labelled } from "../data/series.ts";
 import type { WithTraits } from "../data/traits.ts";
 import { batchCommands, type Flood, openMin } from "../load/generator.ts";
-import type { Extent } from "../load/keep-open.ts";
+import type { Extent, WarmUp } from "../load/keep-open.ts";
 import { type Generated, measureFlood, type Target, warmUpCommands, warmUpSecondsMax } from "../load/measure-flood.ts";
 import type { Session } from "./session.ts";
-
-/** A fixed extent, or until the cost of a command is steady. */
-export type WarmUp = Extent | "steady";
 
 /** `floods` are the loads that will be measured. */
 export type WarmUpPlan = WithTraits & {

@@ -7,9 +7,10 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { contradictions } from "../../cluster/status/status-warnings.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
-import { at } from "../load/workloads.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import { countText, namesText } from "../report/story-words.ts";
-import { type BenchCluster, mustHave } from "../testbed/bench-cluster.ts";
+import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
 import type { Logged } from "../testbed/machine.ts";
 

@@ -1,7 +1,8 @@
 /** The faults that `--fault` names. */
 import { Stop } from "../../cli/stop.ts";
+import type { Fault } from "../data/axes.ts";
+import type { WorkloadFlags } from "../load/load-flags.ts";
 import { canSuspend } from "../testbed/machine.ts";
-import type { Fault, WorkloadFlags } from "../verbs/routes/flags.ts";
 import type { FaultKind } from "./fault.ts";
 import { censor, equivocate, forge } from "./leader-lies.ts";
 import { noisyClients, noisyValidator, prepareNoisyClients } from "./noisy-members.ts";

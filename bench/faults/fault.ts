@@ -64,8 +64,6 @@ export const momentMetrics = {
   caughtUp: "time until the follower had caught up",
 } as const;
 export type Moment = keyof typeof momentMetrics;
-
-export const victimMetric = "longest wait of the censored client";
 export const othersMetric = "longest wait of the other clients";
 export const programMetric = "CPU of the faulty program";
 

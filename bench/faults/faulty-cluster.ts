@@ -9,12 +9,13 @@
  */
 import { Stop } from "../../cli/stop.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { at } from "../data/at.ts";
 import { moduleFile } from "../data/installation.ts";
-import type { Figure } from "../experiment/region-figures.ts";
+import { victimMetric } from "../data/metrics.ts";
+import type { Figure } from "../data/series.ts";
 import type { Session } from "../experiment/session.ts";
 import { startVariant, type Use, type Variant, type VariantCluster } from "../experiment/sweep.ts";
 import { longestWaitMs } from "../load/open-loop.ts";
-import { at } from "../load/workloads.ts";
 import { timeText } from "../report/story-words.ts";
 import { type CallThread, startCalledThread } from "../testbed/called-thread.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
@@ -22,15 +23,7 @@ import { rerouteLinks } from "../testbed/links/reroute-links.ts";
 import { watchOtherPrograms } from "../testbed/machine.ts";
 import { auditLogs, untilAgreed } from "./audit-logs.ts";
 import { checkGrowth, readBalance } from "./demo-balance.ts";
-import {
-  type FaultKind,
-  type FaultReport,
-  momentMetrics,
-  programMetric,
-  type Scene,
-  type Stage,
-  victimMetric,
-} from "./fault.ts";
+import { type FaultKind, type FaultReport, momentMetrics, programMetric, type Scene, type Stage } from "./fault.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
 import { withCause } from "./with-cause.ts";
 

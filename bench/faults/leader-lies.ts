@@ -1,8 +1,8 @@
 /** The faults of a lying leader: starts each lie, proves that it happened, and reports how the others reacted. */
 
 import { plural } from "../../wire/plural.ts";
+import { at } from "../data/at.ts";
 import { longestWaitMs, runOpenLoop } from "../load/open-loop.ts";
-import { at } from "../load/workloads.ts";
 import { countText, timeText } from "../report/story-words.ts";
 import { connectSpareClient } from "../testbed/spare-client.ts";
 import { requireEachOnce } from "./audit-logs.ts";

@@ -2,7 +2,7 @@
 
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
-import { at } from "../load/workloads.ts";
+import { at } from "../data/at.ts";
 import { countText, timeText } from "../report/story-words.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
 import { connectSpareClient } from "../testbed/spare-client.ts";

@@ -1,7 +1,7 @@
 /** Faults that signals cause: a leader that is killed, frozen or slow, and a follower that restarts. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { plural } from "../../wire/plural.ts";
-import { at } from "../load/workloads.ts";
+import { at } from "../data/at.ts";
 import { countText, timeText } from "../report/story-words.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";

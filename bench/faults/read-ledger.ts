@@ -3,8 +3,8 @@ import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { openForAudit } from "../../ledger/audit/audit-source.ts";
 import type { Database } from "../../ledger/sqlite.ts";
 import type { Checked } from "../../wire/types.ts";
-import { at } from "../load/workloads.ts";
-import { mustHave } from "../testbed/bench-cluster.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import { ledgerFileOf } from "../testbed/machine.ts";
 
 export function readLedger<Value>(layout: ClusterLayout, node: number, read: (db: Database) => Checked<Value>): Value {

@@ -9,8 +9,8 @@ import { isOfConfiguration } from "../../wire/domain.ts";
 import { encodeSigned, senderOf } from "../../wire/envelope.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Digest } from "../../wire/types.ts";
-import { at } from "../load/workloads.ts";
-import { mustHave } from "../testbed/bench-cluster.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import { readLedger } from "./read-ledger.ts";
 
 export type ValidatorKeys = {

@@ -4,18 +4,14 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { scaledLimits } from "../../client/client.ts";
 import { plural } from "../../wire/plural.ts";
+import { at } from "../data/at.ts";
 import { collectRefusals, mergeRefusals, type Refusals } from "../data/refusals.ts";
-import {
-  createRegionLatencies,
-  mergeRegionLatencies,
-  type RegionLatencies,
-  recordOfKey,
-} from "../experiment/region-figures.ts";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
 import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
+import { createRegionLatencies, mergeRegionLatencies, type RegionLatencies, recordOfKey } from "./region-latencies.ts";
 import { byKind, type KindFigures, type Kinds, mergeKinds, type RequestKind } from "./request-kinds.ts";
-import { at, type Driver, demoPayload, requireOk, type Workload } from "./workloads.ts";
+import { type Driver, demoPayload, requireOk, type Workload } from "./workloads.ts";
 
 export type Flood = Extent & {
   readonly batched: boolean;

@@ -76,3 +76,6 @@ export async function keepOpen(
     signal.removeEventListener("abort", stop);
   }
 }
+
+/** A fixed extent, or until the cost of a command is steady. */
+export type WarmUp = Extent | "steady";

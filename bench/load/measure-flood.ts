@@ -2,10 +2,9 @@
 
 import type { Settings } from "../data/run-file.ts";
 import { type Row, summarize } from "../data/series.ts";
-import type { WarmUp } from "../experiment/warm-up.ts";
-import type { ExtentFlags } from "../verbs/routes/flags.ts";
 import { generatorOf, type LoadGenerator, mergeTallies, type Offer, type Progress, type Tally } from "./generator.ts";
-import type { Extent, Load } from "./keep-open.ts";
+import type { Extent, Load, WarmUp } from "./keep-open.ts";
+import type { ExtentFlags } from "./load-flags.ts";
 import type { Driver } from "./workloads.ts";
 
 /** A cluster under a workload. */

@@ -16,11 +16,13 @@ import { showOutcome } from "../../client/shown-outcome.ts";
 import type { WorkloadQuery } from "../../client/workload.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
 import { saysOk } from "../../state-machine/outcome-bytes.ts";
+import { at } from "../data/at.ts";
+import { workloadNames } from "../data/axes.ts";
 import { moduleFile } from "../data/installation.ts";
 import { countRefusal, createRefusalCounter, type RefusalCounter } from "../data/refusals.ts";
 import type { Regions } from "../data/regions.ts";
 import type { Settings } from "../data/run-file.ts";
-import { type SweepFlags, type WorkloadFlags, workloadNames } from "../verbs/routes/flags.ts";
+import type { SweepFlags, WorkloadFlags } from "./load-flags.ts";
 import {
   type Accounts,
   balanceExpression,
@@ -133,54 +135,6 @@ export function settingsOf({ name, keys, generators, accounts, application }: Wo
     accounts,
     ...(application && { application: basename(application) }),
   };
-}
-
-/** The workload of a run, for titles. Run files before version 0.3 name none. */
-export function workloadTitle({ workload = "demo", keys = 1, accounts }: Settings): string {
-  const from = `${keys} ${keys === 1 ? "key" : "keys"}`;
-  if (workload === "demo") return `the demo's transfers from ${from}`;
-  if (workload === "payload") return `texts that a contract discards, from ${from}`;
-  if (workload !== "money" && workload !== "balances") return `the commands of ${workload} from ${from}`;
-  const what = workload === "money" ? "transfers of std/money among" : "balances of";
-  return `${what} ${Number(accounts).toLocaleString("en")} accounts from ${from}`;
-}
-
-/** The workload, and the choices that all series of a run share. */
-export function loadTitle(settings: Settings): string {
-  const single = ["generators", "down", "payload", "open", "batch", "delay"].filter(
-    (name) => typeof settings[name] === "number" && !(name === "open" && settings.open === settings.inFlight),
-  );
-  const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
-  const commands =
-    settings.inFlight === 1 ? "one command" : `up to ${settings.inFlight?.toLocaleString("en")} commands`;
-  const inFlight = settings.inFlight === undefined ? [] : [`${commands} in flight`];
-  const { nodes } = settings;
-  const target = typeof nodes === "number" ? `, on ${nodes} ${nodes === 1 ? "node" : "nodes"}` : "";
-  const regions = Array.isArray(settings.regions)
-    ? [`in ${settings.regions.length} emulated ${settings.regions.length === 1 ? "region" : "regions"}`]
-    : [];
-  const layout = settings.sharedLayout === undefined ? [] : [`all sizes in the layout ${settings.sharedLayout}`];
-  const down = settings.regionsDown === undefined ? [] : [`down: ${[settings.regionsDown].flat().join(", or ")}`];
-  const choices = [
-    ...regions,
-    ...down,
-    ...layout,
-    ...inFlight,
-    ...single.map((name) => `${name}=${settings[name]}`),
-    ...set,
-  ];
-  return `${[workloadTitle(settings) + target, ...choices].join(", ")}; ${runsTitle(settings)}`;
-}
-
-/** Such as `3 runs of 10 s`. */
-export function runsTitle({ runs = 1, seconds, secondsMax, commands }: Settings): string {
-  const extent = [
-    seconds && `${seconds}${secondsMax ? ` to ${secondsMax}` : ""} s`,
-    commands && `${commands.toLocaleString("en")} commands`,
-  ]
-    .filter(Boolean)
-    .join(" or ");
-  return `${runs} ${runs === 1 ? "run" : "runs"}${extent && ` of ${extent}`}`;
 }
 
 /** What `startDriver` leaves in a ledger. */
@@ -380,11 +334,4 @@ export async function sendPayloads(
 
 export function requireOk({ outcome }: { readonly outcome: Uint8Array }): void {
   if (!saysOk(outcome)) throw new Error(`a command was refused: ${showOutcome(outcome).text}`);
-}
-
-/** The item at a place modulo the length. */
-export function at<Item>(items: readonly Item[], place: number): Item {
-  const item = items[place % items.length];
-  if (item === undefined) throw new Error("assert: the list has items");
-  return item;
 }

@@ -1,12 +1,14 @@
 /** The table, the verdicts and the picture of a comparison. */
 
+import { at } from "../data/at.ts";
+import { runsMax } from "../data/axes.ts";
 import type { ComparedLoad, Comparison } from "../data/comparison.ts";
+import { isSecondFaster } from "../data/comparison.ts";
 import { comparisonRisk, type Interval, pairRuns, runsMin, sameWithin } from "../data/ratio-interval.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { commitText } from "../data/setup.ts";
-import { at, loadTitle } from "../load/workloads.ts";
-import { runsMax } from "../verbs/routes/flags.ts";
 import { type Panel, type Picture, picture } from "./charts.ts";
+import { loadTitle } from "./titles.ts";
 
 const confidence = `${100 * (1 - comparisonRisk)} %`;
 
@@ -80,11 +82,6 @@ function verdictText({ verdict, runsNeeded, refusesMore, figures }: ComparedLoad
   if (verdict === "same") return `${second} is as fast, within ${Math.round(100 * (sameWithin - 1))} %. Its ${ratio}.`;
   const isFaster = isSecondFaster(verdict, figure.unit);
   return `${second} is ${isFaster ? "faster" : "slower"}. Its ${ratio}.`;
-}
-
-/** Whether a verdict of `higher` or `lower` about a figure with this unit favours the second side. */
-export function isSecondFaster(verdict: ComparedLoad["verdict"], unit: string): boolean {
-  return verdict === (unit.endsWith("/s") ? "higher" : "lower");
 }
 
 function intervalText({ ratio, low, high }: Interval): string {

@@ -1,14 +1,14 @@
 /** The sentences that say under which conditions a run was measured, and what limited it. Pictures show the limits in one line. */
 
 import { isDeepStrictEqual } from "node:util";
+import { at } from "../data/at.ts";
 import type { ClusterRecord, Observation, Usage } from "../data/journal.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { spreadOf } from "../data/series.ts";
 import { inMemoryMark } from "../data/storage.ts";
 import { type Measurement, variantLabel, withoutSwept } from "../data/traits.ts";
-import { longFloodText } from "../experiment/flood-length.ts";
-import { at } from "../load/workloads.ts";
 import { lineCharactersMax } from "./charts.ts";
+import { longFloodText } from "./long-flood.ts";
 import { refusalLine } from "./refusal-report.ts";
 import { findWorkBound } from "./work-bounds.ts";
 

@@ -1,9 +1,11 @@
 /** The table, the sentence and the picture that a run gets if its workload allows refusals. They are the same for all verbs. */
+
+import { at } from "../data/at.ts";
 import { refusalMetrics, refusedPercentOf } from "../data/refusals.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../data/series.ts";
-import { at, workloadTitle } from "../load/workloads.ts";
 import { barPanel, type Panel, type Picture, picture, pointsOf } from "./charts.ts";
+import { workloadTitle } from "./titles.ts";
 
 /** Begins with an empty line. Empty for a run without these figures. */
 export function refusalTable(summary: readonly Summary[], shown: (figure: Summary | undefined) => string): string[][] {

@@ -1,11 +1,12 @@
 /** The table and the picture of latencies by region, which every run with `--regions` has. */
 
+import { at } from "../data/at.ts";
+import { regionMetrics } from "../data/metrics.ts";
 import { type Regions, regionOf } from "../data/regions.ts";
 import type { RunFile, Settings } from "../data/run-file.ts";
 import { labelled, type Summary } from "../data/series.ts";
-import { regionMetrics } from "../experiment/region-figures.ts";
-import { at, loadTitle } from "../load/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf } from "./charts.ts";
+import { loadTitle } from "./titles.ts";
 
 type Line = { readonly region: string } & Readonly<Record<keyof ReturnType<typeof regionMetrics>, Summary | undefined>>;
 type Measurement = { readonly title: string; readonly lines: readonly Line[] };

@@ -9,17 +9,18 @@
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
+import { at } from "../data/at.ts";
+import { partNames, publishedParts } from "../data/axes.ts";
 import { ownRoot } from "../data/installation.ts";
 import { withTraits } from "../data/old-labels.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { ofMetric, type Summary } from "../data/series.ts";
 import { commitText, coresText, type Setup } from "../data/setup.ts";
 import { type Traits, variantTitle } from "../data/traits.ts";
-import { at, runsTitle, workloadTitle } from "../load/workloads.ts";
-import { partNames, publishedParts } from "../verbs/routes/flags.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { leaderChangesOf, limitsOf } from "./findings.ts";
 import { shown, shownWithSpread } from "./result-table.ts";
+import { runsTitle, workloadTitle } from "./titles.ts";
 
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");

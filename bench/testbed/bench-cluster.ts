@@ -22,14 +22,16 @@ import { sharingText } from "../../config/shared-processors.ts";
 import { isThroughLeader } from "../../consensus/votes.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
+import { at } from "../data/at.ts";
 import { moduleFile } from "../data/installation.ts";
 import type { ClusterRecord, Journal } from "../data/journal.ts";
+import { mustHave } from "../data/must-have.ts";
 import { labelled } from "../data/series.ts";
 import type { WithTraits } from "../data/traits.ts";
-import type { Session } from "../experiment/session.ts";
 import type { Target } from "../load/measure-flood.ts";
 import { ownerOf } from "../load/money-accounts.ts";
-import { at, type DriverOptions, type Sender, startDriver, type Workload } from "../load/workloads.ts";
+import type { RunContext } from "../load/run-context.ts";
+import { type DriverOptions, type Sender, startDriver, type Workload } from "../load/workloads.ts";
 import { type Logged, type Machine, machineAt, type NodeReading } from "./machine.ts";
 import { removeDefaults, rulesKnownTo } from "./other-checkout.ts";
 import { untilStored } from "./until-stored.ts";
@@ -209,9 +211,9 @@ export async function startLoadedCluster(
     set,
     journal,
     bar,
-  }: Pick<Session, "set" | "engine" | "signal" | "random"> &
+  }: Pick<RunContext, "signal" | "random"> &
     Pick<DriverOptions, "bar"> &
-    Pick<BenchClusterOptions, "journal">,
+    Pick<BenchClusterOptions, "journal" | "set" | "engine">,
 ): Promise<BenchCluster & Target> {
   await using cleaning = new AsyncDisposableStack();
   const cluster = cleaning.use(
@@ -266,11 +268,6 @@ function chooseScale({ set, networkScale = 1 }: BenchClusterOptions, usual: numb
     `For these round trips, nodes and clients run with timeoutScale ${networkScale}. To change it: --set consensus.timeoutScale=N\n`,
   );
   return networkScale;
-}
-
-export function mustHave<Value>(outcome: Checked<Value>): Value {
-  if (!outcome.ok) throw new Error(outcome.reason);
-  return outcome.value;
 }
 
 /** Throws if the user sets something else than the measurement needs. */

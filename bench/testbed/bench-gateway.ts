@@ -8,7 +8,7 @@ import { readTokenFile } from "../../cluster/http/guards.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { junoEntry } from "../data/installation.ts";
-import { mustHave } from "./bench-cluster.ts";
+import { mustHave } from "../data/must-have.ts";
 import { endChild, endText, spawnLogged } from "./machine.ts";
 import { processUs, threadsObstacle } from "./thread-times.ts";
 

@@ -1,10 +1,12 @@
 /** Sends a workload through the gateway. The gateway signs with its own key, so it gets accounts of its own. */
 import { floodCommand } from "../../client/flood.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import { type Accounts, balanceExpression, moneyPath, ownerOf, transferCall } from "../load/money-accounts.ts";
 import type { Random } from "../load/random.ts";
-import { at, type Driver, openMoneyAccounts } from "../load/workloads.ts";
-import { type BenchCluster, mustHave } from "./bench-cluster.ts";
+import { type Driver, openMoneyAccounts } from "../load/workloads.ts";
+import type { BenchCluster } from "./bench-cluster.ts";
 import type { BenchGateway } from "./bench-gateway.ts";
 
 /** Opening more would take long, and the cost of a transfer hardly depends on their number. */

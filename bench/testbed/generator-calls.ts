@@ -5,7 +5,8 @@ import { scaledLimits } from "../../client/client.ts";
 import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { unlessAborted } from "../../pools/unless-aborted.ts";
-import type { Session } from "../experiment/session.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import {
   type Answered,
   generatorOf,
@@ -18,8 +19,9 @@ import {
 import { silenceMs } from "../load/keep-open.ts";
 import { ownerOf } from "../load/money-accounts.ts";
 import { createRandom } from "../load/random.ts";
-import { at, driverOf, type Prepared, prepareLedger, type Sender, type Workload } from "../load/workloads.ts";
-import { type BenchCluster, connectSenders, mustHave } from "./bench-cluster.ts";
+import type { RunContext } from "../load/run-context.ts";
+import { driverOf, type Prepared, prepareLedger, type Sender, type Workload } from "../load/workloads.ts";
+import { type BenchCluster, connectSenders } from "./bench-cluster.ts";
 import type { CallThread } from "./called-thread.ts";
 
 type Preparing = { readonly unit: string; readonly total: number; readonly done: number };
@@ -56,7 +58,7 @@ export function generatorCalls({ dir, localOf = (same) => same, signingThreads }
   let senders: Sender[] = [];
   let generator: LoadGenerator | undefined;
   let preparing: Preparing | undefined;
-  const bar: Session["bar"] = (unit, total) => (done) => {
+  const bar: RunContext["bar"] = (unit, total) => (done) => {
     preparing = { unit, total, done };
   };
   return {
@@ -95,7 +97,7 @@ async function prepareThrough(
   call: CallGenerator,
   owners: readonly string[],
   workload: Workload,
-  bar: Session["bar"],
+  bar: RunContext["bar"],
 ): Promise<Prepared> {
   const work = call((generator) => generator.prepare(owners, workload));
   let show: ((done: number) => void) | undefined;
@@ -114,7 +116,7 @@ export async function startGenerators(
   links: readonly CallGenerator[],
   { layout, signal }: BenchCluster,
   workload: Workload,
-  { random, bar }: Pick<Session, "random" | "bar">,
+  { random, bar }: Pick<RunContext, "random" | "bar">,
 ): Promise<LoadGenerator[]> {
   // A node that ends also ends the wait for the generators.
   const calls = links.map(

@@ -2,9 +2,9 @@
 import { Stop } from "../../cli/stop.ts";
 import { usableProcessors } from "../../config/processors.ts";
 import { moduleFile } from "../data/installation.ts";
-import type { Session } from "../experiment/session.ts";
+import type { Regions } from "../data/regions.ts";
+import type { SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { payloadFile, type Workload, workloadOf } from "../load/workloads.ts";
-import type { SweepFlags, WorkloadFlags } from "../verbs/routes/flags.ts";
 import { startCalledThread } from "./called-thread.ts";
 import type { CallGenerator, GeneratorCalls } from "./generator-calls.ts";
 import type { GeneratorBoot } from "./generator-thread.ts";
@@ -18,7 +18,10 @@ const threadsMax = 8;
  */
 export function sharedWorkloadOf(
   flags: WorkloadFlags & Pick<SweepFlags, "payload" | "generators" | "otherClient"> & { readonly quick: boolean },
-  { hosts, regions }: Pick<Session, "hosts" | "regions">,
+  {
+    hosts,
+    regions,
+  }: { readonly hosts?: { readonly generators: number } | undefined; readonly regions?: Regions | undefined },
   processors: number = usableProcessors(),
 ): Workload {
   if (hosts !== undefined && flags.generators !== undefined)

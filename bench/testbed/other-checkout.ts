@@ -10,9 +10,10 @@ import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { nodeKeys } from "../../config/settings/node-keys.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { junoEntry, moduleFile } from "../data/installation.ts";
-import { type Revision, revisionOf } from "../data/setup.ts";
-import type { SweepFlags } from "../verbs/routes/flags.ts";
+import type { Revision } from "../data/setup.ts";
+import type { SweepFlags } from "../load/load-flags.ts";
 import { tunedSections } from "./node-settings.ts";
+import { revisionOf } from "./read-setup.ts";
 
 /** The first versions that run today's workloads, and that let nodes share a process. */
 const oldestVersions = { "--against": "0.7", "--processes": "0.9" };

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { at } from "../load/workloads.ts";
+import { at } from "../data/at.ts";
 import { freshStatuses } from "./fresh-statuses.ts";
 
 const storedWithinMs = 60_000;

@@ -1,7 +1,8 @@
 /** `juno bench against CHECKOUT`: the floods of `throughput --against CHECKOUT --other-client` on one size of cluster. */
 
-import type { Benchmark, CommonFlags } from "../experiment/session.ts";
-import type { ExtentFlags, WorkloadFlags } from "./routes/flags.ts";
+import type { CommonFlags } from "../experiment/session.ts";
+import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 import { type ThroughputFlags, throughputBenchmark } from "./throughput.ts";
 
 export type AgainstFlags = CommonFlags & WorkloadFlags & ExtentFlags & { readonly nodes: number };

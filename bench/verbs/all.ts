@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { type PartName, publishedParts } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
-import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "../experiment/session.ts";
+import type { CommonFlags } from "../experiment/session.ts";
 import { flawOfSharedRun } from "../experiment/shared-processes.ts";
 import { isPossibleHere } from "../faults/fault-kinds.ts";
 import { floodSeconds } from "../load/measure-flood.ts";
@@ -22,7 +23,7 @@ import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
-import { type PartName, publishedParts } from "./routes/flags.ts";
+import { type Benchmark, outFolder, runBenchmark } from "./run-benchmark.ts";
 import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };

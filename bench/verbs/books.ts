@@ -19,9 +19,10 @@ import { showAmount } from "../../sdk/decimals.ts";
 import { openLedger } from "../../sdk/ledger.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { junoEntry } from "../data/installation.ts";
-import { openSession } from "../experiment/session.ts";
-import { mustHave, startBenchCluster } from "../testbed/bench-cluster.ts";
+import { mustHave } from "../data/must-have.ts";
+import { startBenchCluster } from "../testbed/bench-cluster.ts";
 import { endChild, spawnLogged } from "../testbed/machine.ts";
+import { openSession } from "./run-benchmark.ts";
 
 export type BooksBenchFlags = {
   readonly nodes: number;

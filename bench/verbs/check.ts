@@ -7,12 +7,14 @@ import { stepsMax } from "../../deals/limits.ts";
 import { isCheckout } from "../data/installation.ts";
 import type { Measured } from "../data/run-file.ts";
 import { type Row, summarize } from "../data/series.ts";
-import { readSetup, setupLine } from "../data/setup.ts";
-import { type Benchmark, type CommonFlags, openSession, type Session } from "../experiment/session.ts";
+import { setupLine } from "../data/setup.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
+import { readSetup } from "../testbed/read-setup.ts";
 import { boundsWith, judge, type Ratio, renderVerdicts } from "./check/judge.ts";
 import { quickGroups, ratioGroups } from "./check/ratios/groups.ts";
 import { runSpeedTests } from "./check/speed-tests.ts";
 import { type RatioGroupName, ratioGroupNames } from "./routes/flags.ts";
+import { type Benchmark, openSession } from "./run-benchmark.ts";
 
 export type RatioFlags = Pick<CommonFlags, "runs" | "set" | "engine" | "seed" | "json" | "quick"> & {
   readonly bounds?: string;

@@ -10,6 +10,8 @@ import { findMembers } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { readClientIdentity } from "../../config/identity.ts";
 import { plural } from "../../wire/plural.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric } from "../data/series.ts";
 import { floodSecondsOf, startSecondsOf } from "../experiment/durations.ts";
@@ -19,29 +21,22 @@ import {
   type OutsideSizes,
   outsideFloods,
 } from "../experiment/measure-from-outside.ts";
-import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { checkUse } from "../experiment/sweep.ts";
+import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { floodSeconds, generatorNotes } from "../load/measure-flood.ts";
 import { ownerOf } from "../load/money-accounts.ts";
 import { p99MsMaxIn } from "../load/saturation.ts";
-import {
-  at,
-  preparationOf,
-  type Sender,
-  settingsOf,
-  startDriver,
-  type Workload,
-  workloadOf,
-  workloadTitle,
-} from "../load/workloads.ts";
+import { preparationOf, type Sender, settingsOf, startDriver, type Workload, workloadOf } from "../load/workloads.ts";
 import { barPanel, type Picture, picture } from "../report/charts.ts";
 import { figureLines } from "../report/result-table.ts";
-import { mustHave, requireOpenFiles } from "../testbed/bench-cluster.ts";
+import { workloadTitle } from "../report/titles.ts";
+import { requireOpenFiles } from "../testbed/bench-cluster.ts";
 import { readNodeSettings } from "../testbed/node-settings.ts";
 import { boundNotes } from "./latency/rate-bounds.ts";
 import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
 import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
-import type { ExtentFlags, WorkloadFlags } from "./routes/flags.ts";
+import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type ClusterFlags = Omit<CommonFlags, "set"> &
   WorkloadFlags &

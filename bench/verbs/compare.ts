@@ -1,13 +1,8 @@
-/** `juno bench compare BEFORE AFTER`: shows two runs of one benchmark side by side, and which figures differ by more than chance. */
-
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
-import { matchesSchema } from "../../config/settings/matches-schema.ts";
 import { plural } from "../../wire/plural.ts";
 import type { Checked } from "../../wire/types.ts";
-import { convertRunFile } from "../data/convert-run-file.ts";
+import { readRun } from "../data/read-run.ts";
 import type { RunFile } from "../data/run-file.ts";
 import type { Summary } from "../data/series.ts";
 import { commitText } from "../data/setup.ts";
@@ -30,34 +25,6 @@ const runsMin = 5;
 /** Figures are comparable only if these facts of the setup are equal. */
 const sameNeeded = ["cpu", "cores", "engine", "node"] as const;
 
-const schema = {
-  type: "object",
-  properties: {
-    format: { const: 1 },
-    benchmark: { type: "string" },
-    setup: { type: "object" },
-    settings: { type: "object" },
-    errors: { type: "array" },
-    samples: { type: "array" },
-    summary: {
-      type: "array",
-      items: {
-        type: "object",
-        properties: {
-          series: { type: "string" },
-          metric: { type: "string" },
-          unit: { type: "string" },
-          median: { type: "number" },
-          min: { type: "number" },
-          max: { type: "number" },
-        },
-        required: ["series", "metric", "unit", "median", "min", "max", "runs"],
-      },
-    },
-  },
-  required: ["format", "benchmark", "setup", "settings", "summary", "errors", "samples"],
-} as const;
-
 export function compare(context: Context, before: string, after: string): void {
   const outcome = comparisonOf(before, after);
   if (outcome.ok) context.process.stdout.write(outcome.value);
@@ -72,29 +39,6 @@ function comparisonOf(before: string, after: string): Checked<string> {
   const [first, second] = [a.value.benchmark, b.value.benchmark];
   if (first !== second) return { ok: false, reason: `${before} is of ${first}, ${after} of ${second}` };
   return { ok: true, value: renderComparison(a.value, b.value) };
-}
-
-/** Reads a run file, or the one in a benchmark's folder. */
-export function readRun(path: string): Checked<RunFile> {
-  try {
-    const [file, ...more] = runFilesAt(path);
-    if (file === undefined || more.length > 0)
-      return { ok: false, reason: `${path}: has no run file or several; name one .json file` };
-    const document: unknown = JSON.parse(readFileSync(file, "utf8"));
-    if (!matchesSchema(schema, document)) return { ok: false, reason: `${file}: not a run file of juno bench` };
-    // The schema checks all that the comparison reads.
-    return { ok: true, value: convertRunFile(document as unknown as RunFile) };
-  } catch (error) {
-    return { ok: false, reason: `${path}: ${error instanceof Error ? error.message : String(error)}` };
-  }
-}
-
-/** Those in a folder, or else the path itself. */
-export function runFilesAt(path: string): string[] {
-  if (!existsSync(path) || !statSync(path).isDirectory()) return [path];
-  return readdirSync(path)
-    .filter((name) => /(?<!\.vl)\.json$/.test(name))
-    .map((name) => join(path, name));
 }
 
 /** The figures that both have, in the order of the first. */

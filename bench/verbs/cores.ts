@@ -9,9 +9,11 @@ import { availableProcessors } from "../../config/available-processors.ts";
 import { juno } from "../../config/juno-command.ts";
 import type { Measured, Settings } from "../data/run-file.ts";
 import { type Row, summarize } from "../data/series.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { readRoom, takeTurns } from "../experiment/take-turns.ts";
-import { settingsOf, workloadTitle } from "../load/workloads.ts";
+import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
+import { settingsOf } from "../load/workloads.ts";
+import { workloadTitle } from "../report/titles.ts";
 import { physicalCoresOf, usableProcessors } from "../testbed/cpu-mask.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
 import { threadsObstacle } from "../testbed/thread-times.ts";
@@ -31,13 +33,8 @@ import {
 import { pictures } from "./cores/pictures.ts";
 import { planOf, scheduleOf } from "./cores/plan.ts";
 import { measurePool } from "./cores/pool.ts";
-import {
-  type CoresPart,
-  coresPartNames,
-  type ExtentFlags,
-  shortCoresFlags,
-  type WorkloadFlags,
-} from "./routes/flags.ts";
+import { type CoresPart, coresPartNames, shortCoresFlags } from "./routes/flags.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type CoresFlags = CommonFlags &
   WorkloadFlags &

@@ -3,11 +3,12 @@
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { floodEntrant } from "../experiment/flood-entrant.ts";
 import type { Observed } from "../experiment/observe.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
 import { extentsOf } from "../load/measure-flood.ts";
 import { demoOf } from "../load/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type FirstFlags = CommonFlags & {
   readonly nodes: number;

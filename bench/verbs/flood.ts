@@ -2,31 +2,34 @@
 
 import { Stop } from "../../cli/stop.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import type { Fault } from "../data/axes.ts";
 import { refusalFigures, refusalMetrics } from "../data/refusals.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
+import type { Figure } from "../data/series.ts";
 import { labelled, ofMetric, type Row } from "../data/series.ts";
 import { type Traits, variantTitle } from "../data/traits.ts";
+import { lengthFigures } from "../experiment/figures.ts";
 import { floodEntrant, inFlightSetting } from "../experiment/flood-entrant.ts";
-import { lengthFigures } from "../experiment/flood-length.ts";
 import type { Observed } from "../experiment/observe.ts";
-import type { Figure } from "../experiment/region-figures.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { runsOf, sweepSettings, variantsOf } from "../experiment/sweep.ts";
 import { estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
 import type { Answered } from "../load/generator.ts";
+import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { busyMetric, extentsOf } from "../load/measure-flood.ts";
 import { mixedFigures, requestKinds } from "../load/request-kinds.ts";
-import { loadTitle, settingsOf } from "../load/workloads.ts";
+import { settingsOf } from "../load/workloads.ts";
 import { barPanel, type Panel, type Picture, picture, pointsOf, samplePoints, singlePanel } from "../report/charts.ts";
 import { figureLines } from "../report/result-table.ts";
 import { withSameNames } from "../report/same-names.ts";
 import { smoothRates } from "../report/smooth-rates.ts";
 import { sweepCurve } from "../report/sweep-curve.ts";
+import { loadTitle } from "../report/titles.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
 import { electionsIn, peakMemoryMiB, type Sample } from "../testbed/watch-nodes.ts";
 import { floodUnderFaults } from "./faults/flood-under-faults.ts";
 import { hasShares, sharePicture, shareTable } from "./faults/share-report.ts";
-import type { ExtentFlags, Fault, SweepFlags, WorkloadFlags } from "./routes/flags.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type FloodFlags = CommonFlags &
   WorkloadFlags &

@@ -3,12 +3,13 @@ import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric, type Row, type Summary, spreadOf, summarize } from "../data/series.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
 import { figureLines, shown } from "../report/result-table.ts";
 import { type GasCase, gasCases } from "./parts/gas-cases.ts";
 import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./parts/gas-price.ts";
 import { yieldToSignals } from "./parts/yield-to-signals.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type GasFlags = CommonFlags & { readonly gas?: number };
 

@@ -9,17 +9,19 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { ledgerOf } from "../../client/ledger.ts";
 import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
+import { at } from "../data/at.ts";
 import { junoEntry } from "../data/installation.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric, type Row } from "../data/series.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { keepOpen } from "../load/keep-open.ts";
 import { balanceExpression, issueCall, moneyPath, payloadOf, transferCall } from "../load/money-accounts.ts";
-import { at, openMoneyAccounts, sendPayloads } from "../load/workloads.ts";
+import { openMoneyAccounts, sendPayloads } from "../load/workloads.ts";
 import { barPanel, type Picture, picture } from "../report/charts.ts";
 import { type BenchCluster, startBenchCluster } from "../testbed/bench-cluster.ts";
 import { startBenchGateway } from "../testbed/bench-gateway.ts";
 import { environmentWithoutSettings } from "../testbed/machine.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type HistoryFlags = CommonFlags & {
   readonly entries?: readonly number[];

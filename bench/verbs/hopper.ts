@@ -4,12 +4,13 @@
  */
 
 import type { Measured, RunFile } from "../data/run-file.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { payloadOf, transferCall } from "../load/money-accounts.ts";
 import { requireOk } from "../load/workloads.ts";
 import { barPanel, type Picture, picture } from "../report/charts.ts";
 import { startBenchMachine, startMoneyMachine } from "./parts/bench-machine.ts";
 import { yieldToSignals } from "./parts/yield-to-signals.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type HopperFlags = CommonFlags & { readonly accounts?: readonly number[] };
 

@@ -1,17 +1,20 @@
 /** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
 
 import { Stop } from "../../cli/stop.ts";
+import { at } from "../data/at.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric, type Row } from "../data/series.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { requireQuorum } from "../experiment/sweep.ts";
 import { estimatedSeconds, inTurns } from "../experiment/take-turns.ts";
+import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { extentsOf } from "../load/measure-flood.ts";
-import { at, demoOf, runsTitle, settingsOf, workloadOf } from "../load/workloads.ts";
+import { demoOf, settingsOf, workloadOf } from "../load/workloads.ts";
 import { dotPanel, type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
+import { runsTitle } from "../report/titles.ts";
 import { namespacesObstacle, usualTcp } from "../testbed/links/network-namespace.ts";
 import { busiestMetric, limitMetric, measureOnHosts, type Network, networkName, turnsOf } from "./hosts/hosts-part.ts";
-import type { ExtentFlags, WorkloadFlags } from "./routes/flags.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type HostsFlags = CommonFlags &
   WorkloadFlags &

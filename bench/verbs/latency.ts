@@ -6,19 +6,24 @@
 
 import { Stop } from "../../cli/stop.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
+import { at } from "../data/at.ts";
+import { type Via, viaNames } from "../data/axes.ts";
 import { recordRefusals } from "../data/journal.ts";
+import { seriesName, stageMetric, stageNames, titles, unansweredMetric } from "../data/metrics.ts";
 import { refusalFigures } from "../data/refusals.ts";
 import type { Measured } from "../data/run-file.ts";
 import { labelled, type Row } from "../data/series.ts";
 import { type Traits, variantLabel } from "../data/traits.ts";
 import { comparedOf } from "../experiment/figures.ts";
 import { type Observed, observe } from "../experiment/observe.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
-import { stageMetric, stageNames, stagesOf } from "../experiment/stages.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
+import { stagesOf } from "../experiment/stages.ts";
 import { p99MsMaxOf, runsOf, sweepSettings, type Use, type Variant, variantsOf } from "../experiment/sweep.ts";
 import { type Entrant, estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
 import { drainSeconds, generatorOf, openMin, type Steady } from "../load/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "../load/hdr.ts";
+import type { SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
+import { isLowerBound } from "../load/lower-bound.ts";
 import {
   busyMetric,
   extentsOf,
@@ -31,15 +36,14 @@ import {
 } from "../load/measure-flood.ts";
 import { type KindFigures, mixedKindsOf } from "../load/request-kinds.ts";
 import { isSaturated, offeredSeconds } from "../load/saturation.ts";
-import { at, settingsOf } from "../load/workloads.ts";
+import { settingsOf } from "../load/workloads.ts";
 import { startBenchGateway } from "../testbed/bench-gateway.ts";
 import { gatewayDriver, openGatewayAccounts } from "../testbed/gateway-driver.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
-import { isLowerBound } from "./latency/lower-bounds.ts";
 import { type Bound, boundNotes, boundSettings } from "./latency/rate-bounds.ts";
 import { latencyPictures } from "./latency/rate-pictures.ts";
-import { lateMetric, latencyNotes, latencyTable, seriesName, titles, unansweredMetric } from "./latency/rate-table.ts";
-import { type SweepFlags, type Via, viaNames, type WorkloadFlags } from "./routes/flags.ts";
+import { lateMetric, latencyNotes, latencyTable } from "./latency/rate-table.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type LatencyFlags = CommonFlags &
   WorkloadFlags &

@@ -4,10 +4,11 @@ import { type EngineName, engineNames } from "../../pools/engine.ts";
 import { isInstalled } from "../data/installation.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric, type Row } from "../data/series.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
 import { type MicroTask, microTasks } from "./parts/micro-tasks.ts";
 import { yieldToSignals } from "./parts/yield-to-signals.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type MicroFlags = CommonFlags & { readonly sizes?: readonly number[]; readonly ms?: number };
 

@@ -11,37 +11,31 @@ import { exitCodes } from "../../cli/exit-codes.ts";
 import { Stop } from "../../cli/stop.ts";
 import { floodCommand } from "../../client/flood.ts";
 import { plural } from "../../wire/plural.ts";
+import { at } from "../data/at.ts";
 import { packageRoot } from "../data/installation.ts";
 import { createJournal, type Journal } from "../data/journal.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric, type Row } from "../data/series.ts";
 import type { Traits } from "../data/traits.ts";
 import { observe } from "../experiment/observe.ts";
-import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { warmUp } from "../experiment/warm-up.ts";
 import { generatorOf } from "../load/generator.ts";
 import { createLatencyHistogram, recordMs } from "../load/hdr.ts";
 import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "../load/keep-open.ts";
+import type { WorkloadFlags } from "../load/load-flags.ts";
 import { floodSeconds, warmUpCommands } from "../load/measure-flood.ts";
 import { payloadOf, transferCall } from "../load/money-accounts.ts";
 import { runOpenLoop } from "../load/open-loop.ts";
-import {
-  at,
-  type Driver,
-  demoOf,
-  runsTitle,
-  settingsOf,
-  startDriver,
-  type Workload,
-  workloadOf,
-} from "../load/workloads.ts";
+import { type Driver, demoOf, settingsOf, startDriver, type Workload, workloadOf } from "../load/workloads.ts";
 import { dotPanel, type Picture, picture } from "../report/charts.ts";
+import { runsTitle } from "../report/titles.ts";
 import { type BenchCluster, startBenchCluster, startLoadedCluster } from "../testbed/bench-cluster.ts";
 import { type Put, put, putAll } from "../testbed/peers/etcd-calls.ts";
 import { type EtcdCluster, findEtcd, startEtcdCluster } from "../testbed/peers/etcd-cluster.ts";
 import { hasH2load, putByH2load } from "../testbed/peers/h2load.ts";
 import { findPostgres, type PostgresCluster, startPostgresCluster } from "../testbed/peers/postgres-cluster.ts";
-import type { WorkloadFlags } from "./routes/flags.ts";
+import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type PeersFlags = CommonFlags &
   WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };

@@ -4,11 +4,13 @@ import { mkdirSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
+import { at } from "../data/at.ts";
+import { mustHave } from "../data/must-have.ts";
+import { readRun, runFilesAt } from "../data/read-run.ts";
 import { isRefusalFigure } from "../data/refusals.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { labelled, type Summary } from "../data/series.ts";
-import { outFolder, reasonOf, requireWritable } from "../experiment/session.ts";
-import { at, workloadTitle } from "../load/workloads.ts";
+import { reasonOf } from "../experiment/session.ts";
 import {
   barPanel,
   headingOf,
@@ -26,11 +28,10 @@ import { refusalLine } from "../report/refusal-report.ts";
 import type { Report } from "../report/report.ts";
 import { withSameNames } from "../report/same-names.ts";
 import { captionWarningsOf, drawAll, drawingAdvice, drawPictures } from "../report/save-run.ts";
-import { mustHave } from "../testbed/bench-cluster.ts";
+import { workloadTitle } from "../report/titles.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
-import { readRun, runFilesAt } from "./compare.ts";
 import { coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
@@ -43,6 +44,7 @@ import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
+import { outFolder, requireWritable } from "./run-benchmark.ts";
 import { scalingReport } from "./scaling-report.ts";
 import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
 

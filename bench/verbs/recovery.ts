@@ -2,18 +2,20 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { plural } from "../../wire/plural.ts";
+import type { Fault } from "../data/axes.ts";
 import { recordRefusals } from "../data/journal.ts";
+import { waitMetric } from "../data/metrics.ts";
 import { collectRefusals } from "../data/refusals.ts";
 import { advisedScale } from "../data/regions.ts";
 import type { Measured } from "../data/run-file.ts";
 import type { Row } from "../data/series.ts";
-import { labelled } from "../data/series.ts";
+import { type Figure, labelled } from "../data/series.ts";
 import { startSecondsOf, warmUpSecondsOf } from "../experiment/durations.ts";
-import { type Figure, openLoopFigures } from "../experiment/region-figures.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import { openLoopFigures } from "../experiment/region-figures.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { checkUse } from "../experiment/sweep.ts";
 import { inTurns } from "../experiment/take-turns.ts";
-import { type WarmUp, warmUp } from "../experiment/warm-up.ts";
+import { warmUp } from "../experiment/warm-up.ts";
 import { type FaultKind, othersMetric } from "../faults/fault.ts";
 import { faultKinds, isAudited, requirePossible } from "../faults/fault-kinds.ts";
 import {
@@ -23,14 +25,16 @@ import {
   requireWholeLog,
   startFaultyCluster,
 } from "../faults/faulty-cluster.ts";
+import type { WarmUp } from "../load/keep-open.ts";
+import type { WorkloadFlags } from "../load/load-flags.ts";
 import { type Answer, dueAt, longestWaitMs, type OpenLoop, runOpenLoop } from "../load/open-loop.ts";
 import { type Driver, settingsOf, type Workload } from "../load/workloads.ts";
 import { timeText } from "../report/story-words.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
 import { watchOtherPrograms } from "../testbed/machine.ts";
-import { pictures, victimSeries, waitMetric } from "./faults/recovery-pictures.ts";
-import type { Fault, WorkloadFlags } from "./routes/flags.ts";
+import { pictures, victimSeries } from "./faults/recovery-pictures.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type RecoveryFlags = CommonFlags &
   WorkloadFlags & {

@@ -6,6 +6,7 @@ import type { Context } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { textOf, wholeNumberIn } from "../../cli/flags.ts";
 import { junoVersion } from "../../config/version.ts";
+import { partNames } from "../data/axes.ts";
 import type { AgainstFlags } from "./against.ts";
 import type { AllFlags } from "./all.ts";
 import type { BooksBenchFlags } from "./books.ts";
@@ -31,7 +32,6 @@ import {
   namesFlag,
   nodeFlags,
   nodesFlag,
-  partNames,
   ratioGroupNames,
   secondsFlag,
   workloadFlags,
@@ -112,7 +112,7 @@ const plotCommand: Command<Context> = buildCommand<PlotFlags, string[], Context>
 const againstCommand: Command<Context> = buildCommand<AgainstFlags, [string], Context>({
   loader: async () => {
     const [{ runBenchmark }, { againstBenchmark, comparisonFlags }] = await Promise.all([
-      import("../experiment/session.ts"),
+      import("./run-benchmark.ts"),
       import("./against.ts"),
     ]);
     return async function (this: Context, flags: AgainstFlags, checkout: string): Promise<void> {

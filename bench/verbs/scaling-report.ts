@@ -2,8 +2,8 @@
 
 import type { RunFile } from "../data/run-file.ts";
 import { ofMetric } from "../data/series.ts";
-import type { Benchmark } from "../experiment/session.ts";
 import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 import { throughputBenchmark } from "./throughput.ts";
 
 export const scalingReport: Omit<Benchmark<never>, "measure"> = {

@@ -7,21 +7,23 @@ import { refusalFigures, refusalMetrics } from "../data/refusals.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../data/series.ts";
 import { type Traits, variantLabel } from "../data/traits.ts";
+import { lengthFigures } from "../experiment/figures.ts";
 import { equalFloods, floodEntrant, inFlightSetting } from "../experiment/flood-entrant.ts";
-import { lengthFigures } from "../experiment/flood-length.ts";
 import type { Observed } from "../experiment/observe.ts";
-import type { Benchmark, CommonFlags, Session } from "../experiment/session.ts";
+import type { CommonFlags, Session } from "../experiment/session.ts";
 import { flawOfSharedRun } from "../experiment/shared-processes.ts";
 import { runsOf, sweepSettings, variantsOf, withOneLayout } from "../experiment/sweep.ts";
 import { type Entrant, estimatedSeconds, memoryOf, requireFilesFor, takeTurns } from "../experiment/take-turns.ts";
+import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { busyMetric, extentsOf } from "../load/measure-flood.ts";
 import { mixedFigures } from "../load/request-kinds.ts";
-import { loadTitle, settingsOf } from "../load/workloads.ts";
+import { settingsOf } from "../load/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf, singlePanel } from "../report/charts.ts";
 import { originalSetup, originalThroughput } from "../report/original-juno.ts";
 import { sweepCurve } from "../report/sweep-curve.ts";
+import { loadTitle } from "../report/titles.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
-import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./routes/flags.ts";
+import type { Benchmark } from "./run-benchmark.ts";
 
 export type ThroughputFlags = CommonFlags & WorkloadFlags & SweepFlags & ExtentFlags;
 

@@ -1,6 +1,6 @@
 import test from "ava";
+import { publishedParts } from "../../bench/data/axes.ts";
 import { defaultParts, mayShareProcesses } from "../../bench/verbs/all.ts";
-import { publishedParts } from "../../bench/verbs/routes/flags.ts";
 
 test("bench all measures the published parts, and compares if it has another checkout", (t) => {
   t.deepEqual(defaultParts(undefined), publishedParts);

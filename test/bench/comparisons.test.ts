@@ -2,7 +2,7 @@
 import test from "ava";
 import { type Comparison, comparisonOf } from "../../bench/data/comparison.ts";
 import { pairOf, studentQuantile } from "../../bench/data/ratio-interval.ts";
-import type { Turn } from "../../bench/experiment/figures.ts";
+import type { Turn } from "../../bench/data/turn.ts";
 import { runsOf, variantsOf } from "../../bench/experiment/sweep.ts";
 import { orderOf } from "../../bench/experiment/take-turns.ts";
 import { createRandom, type Random } from "../../bench/load/random.ts";

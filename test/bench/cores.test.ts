@@ -1,13 +1,14 @@
 /** The plan, the end of a series and the pictures of `juno bench cores`, on machines of any size. */
 import { join } from "node:path";
 import test from "ava";
+import { ceilingMetric } from "../../bench/data/metrics.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import { ofMetric, summarize } from "../../bench/data/series.ts";
 import { loadFiguresOf } from "../../bench/load/keep-open.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
-import { aboveIdealNotes, ceilingMetric, rowsOf, withSpeedUpsOfMedians } from "../../bench/verbs/cores/figures.ts";
+import { aboveIdealNotes, rowsOf, withSpeedUpsOfMedians } from "../../bench/verbs/cores/figures.ts";
 import { pictures } from "../../bench/verbs/cores/pictures.ts";
 import { endingThread } from "../../bench/verbs/cores/sizes.ts";
 import { madeUpRun, plannedOn } from "./made-up-cores.ts";

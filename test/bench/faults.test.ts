@@ -1,13 +1,14 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
+import { at } from "../../bench/data/at.ts";
+import { victimMetric } from "../../bench/data/metrics.ts";
 import { checkCounts, haveSameEnd } from "../../bench/faults/audit-logs.ts";
-import { momentMetrics, victimMetric } from "../../bench/faults/fault.ts";
+import { momentMetrics } from "../../bench/faults/fault.ts";
 import { createFrameRewriter } from "../../bench/faults/frame-rewriter.ts";
 import { createLiar, framesInstead, type Liar, type Lie } from "../../bench/faults/lying-leader.ts";
 import { untilCaughtUp } from "../../bench/faults/process-faults.ts";
 import type { ValidatorKeys } from "../../bench/faults/validator-keys.ts";
 import { withCause } from "../../bench/faults/with-cause.ts";
-import { at } from "../../bench/load/workloads.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
 import { captioned } from "../../bench/report/save-run.ts";

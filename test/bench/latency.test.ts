@@ -3,14 +3,15 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
 import { convertRunFile } from "../../bench/data/convert-run-file.ts";
+import { stageMetric, stageNames } from "../../bench/data/metrics.ts";
 import { traitsOfLabel } from "../../bench/data/old-labels.ts";
 import { type Row, spreadOf, summarize } from "../../bench/data/series.ts";
-import { countedBetween, medianMs, stageMetric, stageNames, stagesOf } from "../../bench/experiment/stages.ts";
+import { countedBetween, medianMs, stagesOf } from "../../bench/experiment/stages.ts";
 import { drainSeconds, tallyOf } from "../../bench/load/generator.ts";
 import { percentileMs } from "../../bench/load/hdr.ts";
+import { isLowerBound } from "../../bench/load/lower-bound.ts";
 import { createRandom } from "../../bench/load/random.ts";
 import { renderTable } from "../../bench/report/result-table.ts";
-import { isLowerBound } from "../../bench/verbs/latency/lower-bounds.ts";
 import { latencyTable } from "../../bench/verbs/latency/rate-table.ts";
 import { latencyBenchmark } from "../../bench/verbs/latency.ts";
 import { createHistogram, durationsOf, observe } from "../../cluster/status/histogram.ts";

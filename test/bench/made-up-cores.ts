@@ -1,5 +1,6 @@
 /** Runs of `juno bench cores` on machines that the tests do not have. The rates follow from fixed times of a node's threads. */
 
+import { ceilingMetric } from "../../bench/data/metrics.ts";
 import { traitsOfLabel } from "../../bench/data/old-labels.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import type { Row } from "../../bench/data/series.ts";
@@ -7,7 +8,7 @@ import { silentSession } from "../../bench/experiment/session.ts";
 import { readNodeSettings, settingTexts } from "../../bench/testbed/node-settings.ts";
 import type { CoresFigure } from "../../bench/verbs/cores/cores-part.ts";
 import type { Plan, Results } from "../../bench/verbs/cores/entrants.ts";
-import { baseOf, ceilingMetric, rowsOf } from "../../bench/verbs/cores/figures.ts";
+import { baseOf, rowsOf } from "../../bench/verbs/cores/figures.ts";
 import { planOf, type Schedule, scheduleOf } from "../../bench/verbs/cores/plan.ts";
 import { endingThread } from "../../bench/verbs/cores/sizes.ts";
 import type { CoresFlags } from "../../bench/verbs/cores.ts";

@@ -1,19 +1,19 @@
 /** A result says what was measured: how long floods took, which hosts were disturbed, and on which cores and threads. */
 import { join } from "node:path";
 import test from "ava";
+import { at } from "../../bench/data/at.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import { summarize } from "../../bench/data/series.ts";
 import { placement, setupLine } from "../../bench/data/setup.ts";
-import { lengthFigures } from "../../bench/experiment/flood-length.ts";
+import { lengthFigures } from "../../bench/experiment/figures.ts";
 import { loadFiguresOf } from "../../bench/load/keep-open.ts";
-import { at } from "../../bench/load/workloads.ts";
 import { machineLine } from "../../bench/report/charts.ts";
 import { warningsOf } from "../../bench/report/findings.ts";
 import { captioned } from "../../bench/report/save-run.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
 import { type UsedHost, watchHosts } from "../../bench/testbed/remote/host-usage.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
 import { throughputBenchmark } from "../../bench/verbs/throughput.ts";
 
 const published = mustHave(readRun(join(publishedFolder, "throughput.json")));

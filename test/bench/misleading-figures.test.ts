@@ -1,17 +1,18 @@
 /** Warnings, marks and labels without which a reader would misread a run. */
 import { join } from "node:path";
 import test from "ava";
+import { at } from "../../bench/data/at.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { p99MsMaxOf } from "../../bench/experiment/sweep.ts";
 import { offeredSeconds } from "../../bench/load/saturation.ts";
-import { at } from "../../bench/load/workloads.ts";
 import { headingOf } from "../../bench/report/charts.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { warningsOf } from "../../bench/report/findings.ts";
 import { smoothRates } from "../../bench/report/smooth-rates.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun, renderComparison } from "../../bench/verbs/compare.ts";
+import { renderComparison } from "../../bench/verbs/compare.ts";
 import { floodBenchmark } from "../../bench/verbs/flood.ts";
 import { boundNotes, boundSettings } from "../../bench/verbs/latency/rate-bounds.ts";
 import { jointPicture } from "../../bench/verbs/plot.ts";

@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import test from "ava";
+import { publishedParts } from "../../bench/data/axes.ts";
 import { type RunFile, writeRunFile } from "../../bench/data/run-file.ts";
 import { fillBlocks, markdownTable } from "../../bench/report/figure-blocks.ts";
 import { pages, publishedFolder, writeBlock, writePages } from "../../bench/report/write-pages.ts";
-import { publishedParts } from "../../bench/verbs/routes/flags.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const fix = "the page differs from the run files in docs/benchmarks: npm run bench:pages";

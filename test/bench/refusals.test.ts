@@ -11,7 +11,8 @@ import {
   refusalFigures,
 } from "../../bench/data/refusals.ts";
 import { sideThatRefusesMore } from "../../bench/data/refuses-more.ts";
-import { comparedOf, type Turn } from "../../bench/experiment/figures.ts";
+import type { Turn } from "../../bench/data/turn.ts";
+import { comparedOf } from "../../bench/experiment/figures.ts";
 import { verdictLines } from "../../bench/report/comparison-report.ts";
 import { refusalLine } from "../../bench/report/refusal-report.ts";
 import { renderResult } from "../../bench/report/result-table.ts";

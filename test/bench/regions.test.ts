@@ -1,14 +1,15 @@
 /** The file of `--regions`, the least latency that it allows, and the figures by region. */
 import test from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
 import { advisedScale, equalDelays } from "../../bench/data/regions.ts";
 import { leastLatencyMs } from "../../bench/experiment/least-latency.ts";
-import { createRegionLatencies, recordOfKey, regionFigures } from "../../bench/experiment/region-figures.ts";
+import { regionFigures } from "../../bench/experiment/region-figures.ts";
 import { variantsOf } from "../../bench/experiment/sweep.ts";
 import { tallyOf } from "../../bench/load/generator.ts";
+import { createRegionLatencies, recordOfKey } from "../../bench/load/region-latencies.ts";
 import { isSaturated, p99MsMaxIn } from "../../bench/load/saturation.ts";
 import { regionPictures, regionSettings } from "../../bench/report/region-report.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
 import { parseRegions, readRegionsFile } from "../../bench/testbed/links/regions-file.ts";
 import { sharedWorkloadOf } from "../../bench/testbed/local-generators.ts";
 import { sampleRun } from "./sample-run.ts";

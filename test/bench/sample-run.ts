@@ -3,7 +3,7 @@
 import { withTraits } from "../../bench/data/old-labels.ts";
 import { type Measured, type RunFile, runFileOf } from "../../bench/data/run-file.ts";
 import type { Row } from "../../bench/data/series.ts";
-import { readSetup } from "../../bench/data/setup.ts";
+import { readSetup } from "../../bench/testbed/read-setup.ts";
 
 export const sampleRows: readonly Row[] = [4, 7].flatMap((x) =>
   ["client batching (batch test)", "leader batching (many test)"].flatMap((series, s) =>

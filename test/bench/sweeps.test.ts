@@ -5,7 +5,8 @@ import { sweepSettings, variantsOf, withOneLayout } from "../../bench/experiment
 import { commandsInFlight, generatorOf, mergeTallies, partOf, type Tally } from "../../bench/load/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/load/keep-open.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/load/measure-flood.ts";
-import { type Driver, demoOf, demoPayload, loadTitle } from "../../bench/load/workloads.ts";
+import { type Driver, demoOf, demoPayload } from "../../bench/load/workloads.ts";
+import { loadTitle } from "../../bench/report/titles.ts";
 import { sharedWorkloadOf } from "../../bench/testbed/local-generators.ts";
 import { readNodeSettings } from "../../bench/testbed/node-settings.ts";
 import { byThread } from "../../bench/testbed/thread-times.ts";

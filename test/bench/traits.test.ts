@@ -1,14 +1,14 @@
 /** Findings and pictures follow from the traits of measurements, and not from their labels. */
 import { join } from "node:path";
 import test from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
 import { withTraits } from "../../bench/data/old-labels.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import type { WithTraits } from "../../bench/data/traits.ts";
 import { limitsOf, warningsOf } from "../../bench/report/findings.ts";
 import type { Report } from "../../bench/report/report.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
 import { coresBenchmark } from "../../bench/verbs/cores.ts";
 import { faultsBenchmark, floodBenchmark } from "../../bench/verbs/flood.ts";
 import { hostsBenchmark } from "../../bench/verbs/hosts.ts";

@@ -1,7 +1,7 @@
 /** `--against` with the other verbs and loads, and this checkout on both sides. */
 import test, { type ExecutionContext } from "ava";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { leftNothing } from "./bench-measured.ts";
 import { benchFolders, runBenchHere } from "./bench-process.ts";
 

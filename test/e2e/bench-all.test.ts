@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { validatorSeries } from "../../bench/data/metrics.ts";
 import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
 import { poolSeries } from "../../bench/verbs/cores/cores-part.ts";
-import { validatorSeries } from "../../bench/verbs/cores/figures.ts";
 import { benchFolders, runBench } from "./bench-process.ts";
 
 const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;

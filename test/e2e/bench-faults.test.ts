@@ -1,9 +1,10 @@
 /** The benchmarks' faulty members, on real processes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
+import { victimMetric } from "../../bench/data/metrics.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import { type Session, silentSession } from "../../bench/experiment/session.ts";
-import { momentMetrics, othersMetric, victimMetric } from "../../bench/faults/fault.ts";
+import { momentMetrics, othersMetric } from "../../bench/faults/fault.ts";
 import { faultKinds } from "../../bench/faults/fault-kinds.ts";
 import { startFaultyCluster } from "../../bench/faults/faulty-cluster.ts";
 import { measureFlood } from "../../bench/load/measure-flood.ts";

@@ -2,10 +2,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
-import { mustHave, startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
+import { startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
 import { namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
 import { isNear, leftNothing } from "./bench-measured.ts";
 import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { rowsOf } from "./bench-run-file.ts";

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import test from "ava";
-import { at } from "../../bench/load/workloads.ts";
+import { at } from "../../bench/data/at.ts";
 import { startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
 import { namedThreadsMs, threadsObstacle } from "../../bench/testbed/thread-times.ts";
 import { measured } from "./bench-measured.ts";

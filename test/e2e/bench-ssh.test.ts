@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { stringify } from "smol-toml";
+import { mustHave } from "../../bench/data/must-have.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
 import { makeHosts, namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
 import { eventually } from "../eventually.ts";
 import { benchFolders, processesOf, runBench } from "./bench-process.ts";

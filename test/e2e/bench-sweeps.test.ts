@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { writeRunFile } from "../../bench/data/run-file.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
 import { sampleRun } from "../bench/sample-run.ts";
 import { isNear, leftNothing, measured } from "./bench-measured.ts";
 import { type BenchFolders, benchFolders, runBench, runBenchHere } from "./bench-process.ts";

@@ -7,8 +7,7 @@ import test from "ava";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const folders =
-  "actors bench/harness client cluster config consensus hopper ledger pools sdk state-machine transport wire";
+const folders = "actors bench client cluster config consensus hopper ledger pools sdk state-machine transport wire";
 
 test("a seventh actor does not compile until it has a thread, partners, a host and controls", (t) => {
   const copy = temporaryFolder(t);

@@ -2,8 +2,9 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import test, { type ExecutionContext } from "ava";
-import { at } from "../../bench/load/workloads.ts";
-import { type Host, mustHave } from "../../bench/testbed/bench-cluster.ts";
+import { at } from "../../bench/data/at.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import type { Host } from "../../bench/testbed/bench-cluster.ts";
 import {
   bridgeAddress,
   type Hosts,

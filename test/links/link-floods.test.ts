@@ -1,6 +1,6 @@
 /** Real nodes on narrow links, with each of the two common congestion controls. The tests count bytes and terms, and no seconds. */
 import test, { type ExecutionContext } from "ava";
-import { at } from "../../bench/load/workloads.ts";
+import { at } from "../../bench/data/at.ts";
 import { namespacesObstacle } from "../../bench/testbed/links/network-namespace.ts";
 import { measureManyClients, measureSlowUplink, usualManyClients, usualSlowUplink } from "./link-floods.ts";
 

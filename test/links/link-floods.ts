@@ -4,8 +4,10 @@
  *     const figures = await measureManyClients({ ...usualManyClients, tcp: "bbr" }, signal);
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { at, openDemoAccounts, requireOk } from "../../bench/load/workloads.ts";
-import { type BenchCluster, mustHave, startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
+import { at } from "../../bench/data/at.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { openDemoAccounts, requireOk } from "../../bench/load/workloads.ts";
+import { type BenchCluster, startBenchCluster } from "../../bench/testbed/bench-cluster.ts";
 import {
   type LinkedHost,
   limitLink,

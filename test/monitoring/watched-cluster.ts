@@ -1,7 +1,7 @@
 /** A real cluster, seen as its operator sees it: through `juno status`, the console and the metrics. */
 import type { ExecutionContext } from "ava";
+import { at } from "../../bench/data/at.ts";
 import { readValidatorKeys } from "../../bench/faults/validator-keys.ts";
-import { at } from "../../bench/load/workloads.ts";
 import { tcpTarget } from "../../bench/testbed/links/slow-link.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../config/node-config.ts";

@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { ofMetric } from "../../bench/data/series.ts";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
 import { usableProcessors } from "../../bench/testbed/cpu-mask.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
 import { mostlyIdle } from "../e2e/cluster-processes.ts";
 import { blocksOf, follow, run } from "../package/follow-page.ts";
 import { dismiss, newReader } from "./reader.ts";

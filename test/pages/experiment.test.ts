@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { mustHave } from "../../bench/testbed/bench-cluster.ts";
-import { readRun } from "../../bench/verbs/compare.ts";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { rowsOf } from "../e2e/bench-run-file.ts";
 import { canCopyCheckout, copyCheckout, linkPackages, replaceIn } from "../e2e/copy-checkout.ts";
 import { blocksOf, follow } from "../package/follow-page.ts";

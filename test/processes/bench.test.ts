@@ -2,9 +2,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { mustHave } from "../../bench/data/must-have.ts";
+import { readRun } from "../../bench/data/read-run.ts";
 import { silentSession } from "../../bench/experiment/session.ts";
-import { mustHave, startLoadedCluster } from "../../bench/testbed/bench-cluster.ts";
-import { readRun, renderComparison } from "../../bench/verbs/compare.ts";
+import { startLoadedCluster } from "../../bench/testbed/bench-cluster.ts";
+import { renderComparison } from "../../bench/verbs/compare.ts";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { sampleRun } from "../bench/sample-run.ts";
 import { leftNothing } from "../e2e/bench-measured.ts";

@@ -3,8 +3,8 @@ import { readTextFile } from "../../../config/files/text-file.ts";
 import { isTable, ownValue, type Table } from "../../../config/settings/layers.ts";
 import { parseToml } from "../../../config/settings/read-settings.ts";
 import type { Checked } from "../../../wire/types.ts";
+import { nodesMax } from "../../data/axes.ts";
 import type { Regions } from "../../data/regions.ts";
-import { nodesMax } from "../../verbs/routes/flags.ts";
 
 const section = "roundTripMs";
 const example = "virginia = { frankfurt = 90 }";

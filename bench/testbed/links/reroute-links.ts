@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { readClientConfig, renderClientConfig } from "../../../config/client-config.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { readNodeConfig, renderNodeConfig } from "../../../config/node-config.ts";
-import { mustHave } from "../bench-cluster.ts";
+import { mustHave } from "../../data/must-have.ts";
 
 type Target = { readonly id: number; readonly url: string };
 

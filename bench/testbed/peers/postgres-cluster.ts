@@ -22,8 +22,8 @@ import { promisify } from "node:util";
 import type { Sql } from "postgres";
 import { freePorts } from "../../../cluster/ops/init/free-ports.ts";
 import type { Checked } from "../../../wire/types.ts";
+import { at } from "../../data/at.ts";
 import { isInstalled } from "../../data/installation.ts";
-import { at } from "../../load/workloads.ts";
 import { processUs } from "../thread-times.ts";
 import type { Put } from "./etcd-calls.ts";
 

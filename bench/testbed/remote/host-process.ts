@@ -4,11 +4,12 @@ import type { ChildProcess } from "node:child_process";
 import { rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expose } from "comlink";
-import { type Hardware, readHardware } from "../../data/setup.ts";
+import type { Hardware } from "../../data/setup.ts";
 import { readStorage } from "../../data/storage.ts";
 import { payloadFile, type Workload } from "../../load/workloads.ts";
 import { type GeneratorCalls, generatorCalls } from "../generator-calls.ts";
 import { type Machine, machineAt } from "../machine.ts";
+import { readHardware } from "../read-setup.ts";
 import { type HostUse, readHostUse } from "./host-usage.ts";
 import { endpointOf } from "./ssh-link.ts";
 

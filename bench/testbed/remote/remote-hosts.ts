@@ -3,13 +3,14 @@
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { at } from "../../data/at.ts";
 import type { Setup } from "../../data/setup.ts";
-import type { Session } from "../../experiment/session.ts";
-import type { SweptCluster } from "../../experiment/sweep.ts";
-import { at, type Workload } from "../../load/workloads.ts";
+import type { RunContext } from "../../load/run-context.ts";
+import type { Workload } from "../../load/workloads.ts";
 import { type BenchClusterOptions, startBenchCluster } from "../bench-cluster.ts";
 import { clientsOf, startGenerators } from "../generator-calls.ts";
 import type { Machine } from "../machine.ts";
+import type { SweptCluster } from "../swept-cluster.ts";
 import { type Copy, copiesOf } from "./copied-files.ts";
 import { watchHosts } from "./host-usage.ts";
 import { readHostsFile } from "./hosts-file.ts";
@@ -32,7 +33,7 @@ type Linked = {
 };
 
 /** Checks all hosts before it copies Juno to any. */
-export async function openHosts(file: string, session: Session): Promise<RemoteHosts> {
+export async function openHosts(file: string, session: RunContext): Promise<RemoteHosts> {
   const { node, generator, sshConfig, basePort } = readHostsFile(file);
   const all: (NamedLink & { readonly role: string })[] = [];
   const close = async (): Promise<void> => void (await Promise.all(all.map((link) => link[Symbol.asyncDispose]())));
@@ -68,7 +69,7 @@ async function startOn(
   { nodes, generators }: Linked,
   options: BenchClusterOptions,
   workload: Workload,
-  session: Session,
+  session: RunContext,
 ): Promise<SweptCluster> {
   await Promise.all([...nodes, ...generators].map((link) => link.call((host) => host.clear())));
   const prepare = async (layout: ClusterLayout): Promise<void> => {

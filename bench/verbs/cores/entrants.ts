@@ -1,7 +1,9 @@
 /** The parts of `juno bench cores` that start nodes, as entrants that take turns. */
 
 import { layouts } from "../../../config/layouts.ts";
+import { at } from "../../data/at.ts";
 import { createJournal, type Observation, recordRefusals } from "../../data/journal.ts";
+import { ceilingMetric, validatorSeries } from "../../data/metrics.ts";
 import { mergeRefusals, refusalFigures } from "../../data/refusals.ts";
 import { labelled, type Row } from "../../data/series.ts";
 import type { Traits } from "../../data/traits.ts";
@@ -9,17 +11,17 @@ import { floodSecondsOf } from "../../experiment/durations.ts";
 import { equalFloods } from "../../experiment/flood-entrant.ts";
 import { type Observed, observe } from "../../experiment/observe.ts";
 import type { Session } from "../../experiment/session.ts";
-import type { SweptCluster } from "../../experiment/sweep.ts";
 import type { Entrant, Room } from "../../experiment/take-turns.ts";
 import type { Flood } from "../../load/generator.ts";
 import { busyMetric } from "../../load/measure-flood.ts";
-import { at, type Workload, workloadOf } from "../../load/workloads.ts";
+import { type Workload, workloadOf } from "../../load/workloads.ts";
 import { setMask } from "../../testbed/cpu-mask.ts";
 import { sharedWorkloadOf } from "../../testbed/local-generators.ts";
+import type { SweptCluster } from "../../testbed/swept-cluster.ts";
 import { busiestDuring, byThread, type ThreadTimes, threadsObstacle } from "../../testbed/thread-times.ts";
 import type { CoresFlags } from "../cores.ts";
 import { clusterInFlight, equalWorkSettings } from "./equal-work.ts";
-import { type AddRates, ceilingMetric, maskless, threadRows, threadsName, validatorSeries } from "./figures.ts";
+import { type AddRates, maskless, threadRows, threadsName } from "./figures.ts";
 import type { PoolPlan } from "./pool.ts";
 import { presignedGenerator } from "./presigned.ts";
 import { endingThread } from "./sizes.ts";

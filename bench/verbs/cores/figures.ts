@@ -1,5 +1,6 @@
 /** The rows and notes of `juno bench cores`. */
 
+import { validatorSeries } from "../../data/metrics.ts";
 import { ofMetric, type Row, type Summary, summarize } from "../../data/series.ts";
 import type { WithTraits } from "../../data/traits.ts";
 import { serialThreads, type ThreadTimes, threadNames } from "../../testbed/thread-times.ts";
@@ -8,13 +9,9 @@ import { aloneSeries, type CoresFigure, poolSeries } from "./cores-part.ts";
 export type AddRates = (count: number, run: number, figures: readonly CoresFigure[]) => void;
 /** The measurement whose rate a series' speed-ups are relative to. */
 type Base = (figure: WithTraits & { readonly series: string }) => { readonly series: string; readonly count: number };
-
-export const validatorSeries = "one validator";
 export const threadsName = "verifying threads";
 /** Without masks, every node has all cores. A validator's speed-up is then relative to the node with the fewest threads. */
 export const maskless = { layout: "single", threads: 1 } as const;
-/** The rate that the busiest sequential thread allows, at the end of a series. */
-export const ceilingMetric = "estimated ceiling";
 export const threadMetric = "time of a thread";
 const shareMetric = "share of a thread";
 /** Work that scales perfectly is measured a little above the ideal in half of all runs. */

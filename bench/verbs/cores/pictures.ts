@@ -1,20 +1,14 @@
 /** The pictures of `juno bench cores`: lines on logarithmic axes, or bars if there are only two counts. */
 
+import { ceilingMetric } from "../../data/metrics.ts";
 import type { RunFile, Settings } from "../../data/run-file.ts";
 import { ofMetric, type Summary } from "../../data/series.ts";
 import type { Measurement, WithTraits } from "../../data/traits.ts";
-import { runsTitle, workloadTitle } from "../../load/workloads.ts";
 import { barPanel, type Panel, type Picture, type Point, picture, pointsOf, singlePanel } from "../../report/charts.ts";
+import { runsTitle, workloadTitle } from "../../report/titles.ts";
 import { serialThreads } from "../../testbed/thread-times.ts";
 import { poolSeries } from "./cores-part.ts";
-import {
-  aboveIdealNotes,
-  ceilingMetric,
-  isOfValidator,
-  threadMetric,
-  threadsName,
-  withSpeedUpsOfMedians,
-} from "./figures.ts";
+import { aboveIdealNotes, isOfValidator, threadMetric, threadsName, withSpeedUpsOfMedians } from "./figures.ts";
 
 const layoutTitles: Readonly<Record<string, string>> = {
   single: "one thread",

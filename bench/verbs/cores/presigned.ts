@@ -12,13 +12,15 @@ import { saysOk } from "../../../state-machine/outcome-bytes.ts";
 import { open } from "../../../wire/envelope.ts";
 import { batchBytesMax } from "../../../wire/limits.ts";
 import type { ClientId, NodeId, RequestId } from "../../../wire/types.ts";
+import { at } from "../../data/at.ts";
+import { mustHave } from "../../data/must-have.ts";
 import { collectRefusals } from "../../data/refusals.ts";
 import type { Flood, LoadGenerator } from "../../load/generator.ts";
 import { threadCpuMs } from "../../load/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../load/keep-open.ts";
 import type { Target } from "../../load/measure-flood.ts";
-import { at, judgeRefusal } from "../../load/workloads.ts";
-import { type BenchCluster, mustHave } from "../../testbed/bench-cluster.ts";
+import { judgeRefusal } from "../../load/workloads.ts";
+import type { BenchCluster } from "../../testbed/bench-cluster.ts";
 import { yieldToSignals } from "../parts/yield-to-signals.ts";
 
 /** Keeps four of the leader's largest batches waiting. */

@@ -3,9 +3,9 @@
  * So each number of cores is measured in short slices that alternate with those of the other numbers.
  */
 
+import { at } from "../../data/at.ts";
 import type { Observation, Usage } from "../../data/journal.ts";
 import type { Extent } from "../../load/keep-open.ts";
-import { at } from "../../load/workloads.ts";
 import type { CoresFigure } from "./cores-part.ts";
 
 /** `mask` is undefined where processors cannot be chosen. */

@@ -1,5 +1,5 @@
 /** Rates of answers under a fault, from running totals over time. */
-import { at } from "../../load/workloads.ts";
+import { at } from "../../data/at.ts";
 
 export type Total = { readonly atMs: number; readonly answered: number };
 

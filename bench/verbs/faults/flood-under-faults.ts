@@ -2,15 +2,17 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Stop } from "../../../cli/stop.ts";
+import type { Fault } from "../../data/axes.ts";
 import { recordRefusals } from "../../data/journal.ts";
 import { mergeRefusals, type Refusals, refusalFigures } from "../../data/refusals.ts";
 import type { Measured } from "../../data/run-file.ts";
-import { summarize } from "../../data/series.ts";
+import { type Figure, summarize } from "../../data/series.ts";
 import type { Measurement } from "../../data/traits.ts";
+import type { Turn } from "../../data/turn.ts";
 import { startSecondsOf, warmUpSecondsOf } from "../../experiment/durations.ts";
-import { comparedRefusals, type Turn } from "../../experiment/figures.ts";
+import { comparedRefusals } from "../../experiment/figures.ts";
 import { observe } from "../../experiment/observe.ts";
-import { type Figure, leaderRegionIn } from "../../experiment/region-figures.ts";
+import { leaderRegionIn } from "../../experiment/region-figures.ts";
 import type { Session } from "../../experiment/session.ts";
 import {
   checkUse,
@@ -36,7 +38,6 @@ import { settingsOf } from "../../load/workloads.ts";
 import { requireOpenFiles } from "../../testbed/bench-cluster.ts";
 import { sharedWorkloadOf } from "../../testbed/local-generators.ts";
 import type { FloodFlags } from "../flood.ts";
-import type { Fault } from "../routes/flags.ts";
 import { rateBetween, steadyRate, type Total, windowMs, worstRate } from "./answer-rates.ts";
 import { calmMetric, lateChanges, shareMetrics } from "./share-report.ts";
 

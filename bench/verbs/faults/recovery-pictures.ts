@@ -1,15 +1,14 @@
 /** The pictures of `juno bench recovery`. */
 
+import type { Fault } from "../../data/axes.ts";
+import { waitMetric } from "../../data/metrics.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { labelled, ofMetric, type Row, type Spread, type Summary, spreadOf } from "../../data/series.ts";
 import { type Moment, momentMetrics } from "../../faults/fault.ts";
 import { faultKinds, isAudited } from "../../faults/fault-kinds.ts";
-import { workloadTitle } from "../../load/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "../../report/charts.ts";
 import { timeText } from "../../report/story-words.ts";
-import type { Fault } from "../routes/flags.ts";
-
-export const waitMetric = "longest wait of a command";
+import { workloadTitle } from "../../report/titles.ts";
 export const victimSeries = "censored client";
 
 const limitText = "Limited by the time that followers need to notice the fault and elect a leader.";

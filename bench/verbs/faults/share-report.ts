@@ -1,13 +1,14 @@
 /** The table and the picture of `juno bench flood --fault`. */
 
+import { victimMetric } from "../../data/metrics.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { ofMetric, type Summary } from "../../data/series.ts";
-import { momentMetrics, programMetric, victimMetric } from "../../faults/fault.ts";
+import { momentMetrics, programMetric } from "../../faults/fault.ts";
 import { faultKinds } from "../../faults/fault-kinds.ts";
-import { loadTitle } from "../../load/workloads.ts";
 import { barPanel, type Panel, type Picture, picture } from "../../report/charts.ts";
 import { shownWithSpread } from "../../report/result-table.ts";
 import { timeText } from "../../report/story-words.ts";
+import { loadTitle } from "../../report/titles.ts";
 
 export const calmMetric = "throughput without the fault";
 export const shareMetrics = {

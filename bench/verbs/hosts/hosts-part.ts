@@ -3,6 +3,7 @@
 import type { EngineName } from "../../../pools/engine.ts";
 import { moduleFile } from "../../data/installation.ts";
 import { appendJournal, type Journal } from "../../data/journal.ts";
+import { mustHave } from "../../data/must-have.ts";
 import type { Row } from "../../data/series.ts";
 import { floodEntrant } from "../../experiment/flood-entrant.ts";
 import { type OutsideSizes, outsideFloods, outsideRows } from "../../experiment/measure-from-outside.ts";
@@ -11,7 +12,7 @@ import type { Session } from "../../experiment/session.ts";
 import { silentSession } from "../../experiment/session.ts";
 import { type Turns, takeTurns } from "../../experiment/take-turns.ts";
 import type { Workload } from "../../load/workloads.ts";
-import { type Host, mustHave } from "../../testbed/bench-cluster.ts";
+import type { Host } from "../../testbed/bench-cluster.ts";
 import { bridgeAddress, makeHosts } from "../../testbed/links/network-namespace.ts";
 import { answerJob, askProcess } from "../../testbed/measuring-process.ts";
 import { sharedLayout } from "../../testbed/shared-layout.ts";

@@ -1,16 +1,8 @@
 /** Recognizes latencies that are only lower bounds, since commands had no answer when the wait ended, and clients that sent late. */
 
 import type { Spread, Summary } from "../../data/series.ts";
-import { drainSeconds } from "../../load/generator.ts";
+import { isLowerBound } from "../../load/lower-bound.ts";
 import { shown } from "../../report/result-table.ts";
-
-/** An unanswered command counts with at least the last wait, which a histogram rounds down by up to a thousandth. */
-const unansweredMsMin = 0.998 * 1000 * drainSeconds;
-
-/** A percentile below the wait of every unanswered command is exact, however long those would have taken. */
-export function isLowerBound(ms: number, unanswered: number): boolean {
-  return unanswered > 0 && ms >= unansweredMsMin;
-}
 
 /** For the median of several runs, of which `unanswered` has the counts or shares. */
 export function isMedianLowerBound({ median, max, runs }: Summary, unanswered: Spread | undefined): boolean {

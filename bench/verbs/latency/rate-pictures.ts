@@ -1,11 +1,13 @@
 /** The pictures of latencies by rate. */
 
+import { at } from "../../data/at.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { ofMetric, type Summary } from "../../data/series.ts";
 import { isSameVariant, variantLabel } from "../../data/traits.ts";
-import { at, loadTitle } from "../../load/workloads.ts";
+import { isLowerBound } from "../../load/lower-bound.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "../../report/charts.ts";
-import { isLowerBound, isMedianLowerBound } from "./lower-bounds.ts";
+import { loadTitle } from "../../report/titles.ts";
+import { isMedianLowerBound } from "./lower-bounds.ts";
 import { type Line, linesOf } from "./rate-table.ts";
 import { stagePictures } from "./stage-report.ts";
 

@@ -1,21 +1,13 @@
 /** The table of latencies by offered rate, and its notes. */
 
+import type { Via } from "../../data/axes.ts";
+import { stageMetric, titles, unansweredMetric } from "../../data/metrics.ts";
 import { labelled, ofMetric, type Row, type Summary, summarize } from "../../data/series.ts";
 import { isSameVariant, variantLabel } from "../../data/traits.ts";
-import { stageMetric } from "../../experiment/stages.ts";
 import { shownWithSpread } from "../../report/result-table.ts";
-import type { Via } from "../routes/flags.ts";
 import { doubtsOf, shownLatency } from "./lower-bounds.ts";
 import { stagesNote, stageTable } from "./stage-report.ts";
-
-export const seriesName = "open loop";
 export const lateMetric = "sent late by the client, p99";
-export const unansweredMetric = "unanswered share";
-export const titles: Readonly<Record<Via, string>> = {
-  library: "library",
-  gateway: "gateway",
-  keyed: "gateway with keys",
-};
 
 /** On a logarithmic axis, a smaller change of a latency stays within its dot. */
 const visibleShare = 0.1;

@@ -1,12 +1,12 @@
 /** The table and the picture of a median latency by stage. */
 
+import { stageMetric, stageNames } from "../../data/metrics.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../../data/series.ts";
 import { isSameVariant, variantLabel } from "../../data/traits.ts";
-import { stageMetric, stageNames } from "../../experiment/stages.ts";
-import { loadTitle } from "../../load/workloads.ts";
 import { type Picture, picture } from "../../report/charts.ts";
 import { shown } from "../../report/result-table.ts";
+import { loadTitle } from "../../report/titles.ts";
 
 /** One rate of one variant. `stages` follows `stageNames`; it and `measured` are in milliseconds, or in percent. */
 type Bar = {

@@ -3,6 +3,7 @@
 import { buildCommand, type Command } from "@stricli/core";
 import type { Context } from "../../../cli/context.ts";
 import { textOf, wholeNumberIn } from "../../../cli/flags.ts";
+import { faultNames, nodesMax, viaNames } from "../../data/axes.ts";
 import type { ClusterFlags } from "../cluster.ts";
 import type { CoresFlags } from "../cores.ts";
 import type { FirstFlags } from "../first.ts";
@@ -19,18 +20,15 @@ import {
   coresPartNames,
   countFlag,
   extentFlags,
-  faultNames,
   listFlag,
   namesFlag,
   nodeFlags,
   nodesFlag,
-  nodesMax,
   secondsFlag,
   shortCoresFlags,
   sweepFlags,
   threadsFlag,
   toggle,
-  viaNames,
   workloadFlags,
 } from "./flags.ts";
 import { loaderOf } from "./load-benchmark.ts";

@@ -1,8 +1,9 @@
 /** Flags that several benchmarks share, and the parsers of their values. */
 import { processesFlag } from "../../../cli/cluster/processes-flag.ts";
 import { textOf, wholeNumberIn } from "../../../cli/flags.ts";
-import type { Processes } from "../../../cluster/ops/launch/process-groups.ts";
 import { type EngineName, engineNames } from "../../../pools/engine.ts";
+import { nodesMax, runsMax, workloadNames } from "../../data/axes.ts";
+import type { ExtentFlags } from "../../load/load-flags.ts";
 
 type Parsed<Value> = {
   readonly kind: "parsed";
@@ -11,9 +12,6 @@ type Parsed<Value> = {
   readonly placeholder: string;
 };
 type Optional = { readonly optional: true };
-
-export const nodesMax = 64;
-export const runsMax = 100;
 export const commandsMax = 1_000_000;
 
 /** Parses a list of distinct whole numbers in [min, max], such as `4,7,10`. */
@@ -57,16 +55,6 @@ export const threadsFlag: Parsed<number> & Optional = countFlag(
   256,
 );
 
-/** Transfers of std/money, queries of its balances, or the demo's transfer between two accounts. */
-export const workloadNames = ["money", "balances", "demo"] as const;
-
-export type WorkloadFlags = {
-  readonly workload?: string;
-  readonly application?: string;
-  readonly keys?: number;
-  readonly accounts?: number;
-};
-
 export const workloadFlags: {
   readonly workload: Parsed<string> & Optional;
   readonly application: Parsed<string> & Optional;
@@ -94,24 +82,6 @@ export const workloadFlags: {
   accounts: countFlag("Accounts of std/money (100000)", 2, 10_000_000),
 };
 
-/** How commands reach the cluster: by the library, or through the gateway without or with idempotency keys. */
-export const viaNames = ["library", "gateway", "keyed"] as const;
-export type Via = (typeof viaNames)[number];
-
-/** The faults of `juno bench recovery` and `flood` (faults/fault-kinds.ts). */
-export const faultNames = [
-  "kill",
-  "freeze",
-  "slow",
-  "equivocate",
-  "forge",
-  "censor",
-  "noisy-validator",
-  "noisy-client",
-  "restart",
-] as const;
-export type Fault = (typeof faultNames)[number];
-
 export const coresPartNames = ["validator", "cluster", "pool", "threads"] as const;
 /** The run of `cores` that shows scaling in five minutes. */
 export const shortCoresFlags = "--only validator,pool --workload demo --set threads.layout=spread";
@@ -137,35 +107,6 @@ export const ratioGroupNames = [
   "flood",
 ] as const;
 export type RatioGroupName = (typeof ratioGroupNames)[number];
-
-/** The parts of `juno bench all`, in its order. */
-export const partNames = [
-  "peers",
-  "check",
-  "against",
-  "throughput",
-  "separate",
-  "smallbank",
-  "cores",
-  "spread",
-  "flood",
-  "latency",
-  "sizes",
-  "recovery",
-  "faults",
-  "regions",
-  "hopper",
-  "micro",
-  "hosts",
-  "host-sizes",
-  "history",
-  "gas",
-] as const;
-export type PartName = (typeof partNames)[number];
-/** The pages describe only this version. `spread` covers `cores`; `check` and `gas` are for developers. */
-export const publishedParts: readonly PartName[] = partNames.filter(
-  (name) => !["cores", "against", "check", "gas"].includes(name),
-);
 
 /** A list of some of these names, such as `a,c`. */
 export function namesFlag<Name extends string>(
@@ -243,12 +184,6 @@ export const nodeFlags: typeof commonFlags & { readonly set: Parsed<string> & Op
     ...commonFlags,
   };
 
-export type ExtentFlags = {
-  readonly seconds?: number | undefined;
-  readonly commands?: number | undefined;
-  readonly warmUp?: number | undefined;
-};
-
 export const extentFlags: Readonly<Record<keyof ExtentFlags, Parsed<number> & Optional>> = {
   seconds: secondsFlag("Seconds of each flood (10)"),
   commands: commandsFlag("instead of a time"),
@@ -260,23 +195,6 @@ export const extentFlags: Readonly<Record<keyof ExtentFlags, Parsed<number> & Op
 };
 
 type List = Parsed<readonly number[]> & Optional;
-
-export type SweepFlags = {
-  readonly nodes?: readonly number[];
-  readonly down?: readonly number[];
-  readonly payload?: readonly number[];
-  readonly open?: readonly number[];
-  readonly batch?: readonly number[];
-  readonly delay?: readonly number[];
-  readonly threads?: number;
-  readonly processes?: Processes;
-  readonly generators?: number;
-  readonly against?: string;
-  readonly otherClient?: boolean;
-  readonly hosts?: string;
-  readonly regions?: string;
-  readonly audit?: boolean;
-};
 
 export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload" | "delay", List>> & {
   readonly threads: typeof threadsFlag;

@@ -2,9 +2,10 @@
 import { join } from "node:path";
 import { applicationPath } from "../../../../state-machine/application.ts";
 import { versionQuestion } from "../../../../wire/application-version.ts";
+import { at } from "../../../data/at.ts";
 import { packageRoot } from "../../../data/installation.ts";
 import { measureLoad } from "../../../load/measure-flood.ts";
-import { at, type Driver, requireOk, workloadOf } from "../../../load/workloads.ts";
+import { type Driver, requireOk, workloadOf } from "../../../load/workloads.ts";
 import { startLoadedCluster } from "../../../testbed/bench-cluster.ts";
 import { inTurn, over, type RatioGroup } from "./group.ts";
 

@@ -5,6 +5,8 @@ import { ledgerOf } from "../../../../client/ledger.ts";
 import { readGenesisFile } from "../../../../config/files/genesis-file.ts";
 import { loadEngine } from "../../../../pools/engine.ts";
 import { generateKeyPair } from "../../../../pools/public-key.ts";
+import { at } from "../../../data/at.ts";
+import { mustHave } from "../../../data/must-have.ts";
 import type { Session } from "../../../experiment/session.ts";
 import { keepOpen, type Load } from "../../../load/keep-open.ts";
 import {
@@ -19,14 +21,13 @@ import {
 } from "../../../load/money-accounts.ts";
 import type { Random } from "../../../load/random.ts";
 import {
-  at,
   openDemoAccounts,
   openMoneyAccounts,
   type Sender,
   sendPayloads,
   standardAccounts,
 } from "../../../load/workloads.ts";
-import { type BenchCluster, mustHave, startBenchCluster } from "../../../testbed/bench-cluster.ts";
+import { type BenchCluster, startBenchCluster } from "../../../testbed/bench-cluster.ts";
 import { readThreadTimes, threadsObstacle } from "../../../testbed/thread-times.ts";
 import { inTurn, over, type RatioGroup, type RatioSizes } from "./group.ts";
 

@@ -10,10 +10,11 @@ import { dealFolderOf, readGatewayConfig, renderGatewayConfig } from "../../../.
 import { dealOf } from "../../../../sdk/deals.ts";
 import { openGateway } from "../../../../sdk/http.ts";
 import { openLedger } from "../../../../sdk/ledger.ts";
+import { at } from "../../../data/at.ts";
 import { junoEntry, ownRoot } from "../../../data/installation.ts";
+import { mustHave } from "../../../data/must-have.ts";
 import { spreadOf } from "../../../data/series.ts";
-import { at } from "../../../load/workloads.ts";
-import { type BenchCluster, mustHave, startBenchCluster } from "../../../testbed/bench-cluster.ts";
+import { type BenchCluster, startBenchCluster } from "../../../testbed/bench-cluster.ts";
 import { endChild, spawnLogged } from "../../../testbed/machine.ts";
 import { inTurn, over, type RatioGroup } from "./group.ts";
 

@@ -1,9 +1,10 @@
 /** Ratios of the gateway's processor time, which includes applying each command to its replica. */
 import type { ContractCall } from "../../../../client/contracts/encode-call.ts";
 import { readGenesisFile } from "../../../../config/files/genesis-file.ts";
+import { at } from "../../../data/at.ts";
+import { mustHave } from "../../../data/must-have.ts";
 import { ownerOf } from "../../../load/money-accounts.ts";
-import { at } from "../../../load/workloads.ts";
-import { mustHave, startBenchCluster } from "../../../testbed/bench-cluster.ts";
+import { startBenchCluster } from "../../../testbed/bench-cluster.ts";
 import { startBenchGateway } from "../../../testbed/bench-gateway.ts";
 import { threadsObstacle } from "../../../testbed/thread-times.ts";
 import { callRatios, openBank, usPerCommand } from "./contracts.ts";
