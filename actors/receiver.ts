@@ -3,7 +3,7 @@
  *
  * In    `frame`, `run`, `closed`, `later`, `drained` from its host; `verdict` from the verifier; `credit`, `committedUpTo`,
  *       `term`, `gathering`, `partsRules` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
- * Out   votes to commit tracker, queries and `timeWanted` to applier, `pass` to sender, all other verified messages to consensus
+ * Out   votes to commit tracker, queries and `timeWanted` to applier, `forward` to sender, all other verified messages to consensus
  * Owns  listening sockets, lanes, accounts, the owner of each connection
  * Rule  docs/internals/requests.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
  *       votes
@@ -51,10 +51,10 @@ import { aheadNews, greetingNews, hintsNews, modeNews, reachNews } from "./recei
 import { createOpenQueries, removeOpen } from "./receiver/open-queries.ts";
 import {
   createParts,
+  forwardParts,
   onPartsCommitted,
   onPartsConfigured,
   onPartsTerm,
-  passParts,
   passPartsTime,
 } from "./receiver/parts.ts";
 import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
@@ -163,7 +163,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       payForCommit(state.accounts, entries, mail.bytes);
       forgetCommitted(state.votes, mail.index);
       onPartsCommitted(state, entries, mail.bytes);
-      return passParts(state);
+      return forwardParts(state);
     }
     case "charge":
       for (const [id, cost, waste = 0] of mail.charges) {
@@ -177,7 +177,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       state.votes.leader = mail.leader;
       state.lanes.commands.isGathering = false;
       onPartsTerm(state);
-      return [...passParts(state), ...startBatches(state)];
+      return [...forwardParts(state), ...startBatches(state)];
     case "partsRules":
       state.parts.waitMs = mail.waitMs;
       state.parts.readers = mail.readers;
@@ -215,7 +215,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return unreachable(mail);
   }
   return [
-    ...passParts(state),
+    ...forwardParts(state),
     ...hintsNews(state),
     ...greetingNews(state),
     ...aheadNews(state),

@@ -2,7 +2,7 @@
  * Sender: signs this node's messages and sends them.
  *
  * In    `send` and `configured` from consensus and, once durable, from log; `leader` from consensus; `results`,
- *       `repeatsEnd`, `queryResponse` from applier; `hints`, `answerMode`, `pass` from receiver
+ *       `repeatsEnd`, `queryResponse` from applier; `hints`, `answerMode`, `forward` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections; `repeatsSigned` to applier
  * Owns  the signing key, the outgoing links
@@ -68,7 +68,7 @@ export type Mail =
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
   /** From receiver: this node's part of a batch, which the leader has signed. Peers wait for it for `waitMs`. */
-  | { readonly kind: "pass"; readonly to: readonly NodeId[]; readonly frame: Uint8Array; readonly waitMs: number }
+  | { readonly kind: "forward"; readonly to: readonly NodeId[]; readonly frame: Uint8Array; readonly waitMs: number }
   /** From receiver: which answers a client wants. */
   | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode; readonly isShort?: true }
   /** From consensus: the leader that this node follows or is, and the clients that should send it their commands themselves. */
@@ -137,9 +137,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (mail.wanted) state.hinted.add(mail.node);
       else state.hinted.delete(mail.node);
       return [];
-    case "pass":
+    case "forward":
       tally(state.counters, "parts passed on");
-      for (const node of mail.to) passPart(state, node, mail.frame, mail.waitMs);
+      for (const node of mail.to) forwardPart(state, node, mail.frame, mail.waitMs);
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
@@ -175,7 +175,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
-function passPart({ io, bulk, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
+function forwardPart({ io, bulk, counters }: State, node: NodeId, frame: Uint8Array, waitMs: number): void {
   if (isPaused(bulk, node)) tally(counters, "parts skipped");
   else io.transmit(node, frame, bulkOfPart(bulk, node, waitMs));
 }

@@ -14,7 +14,7 @@ const savedBytesMin: number = 32 * 1024;
 
 /** How the leader's next batch travels, if it is large. */
 export type Routes = {
-  /** The followers that get a part, and pass it on to each other. */
+  /** The followers that get a part, and forward it to each other. */
   readonly holders: readonly NodeId[];
   /** How many copies of it the leader's link carries, and how many it would carry without parts. */
   readonly copies: number;
@@ -51,7 +51,7 @@ function savedBytes({ validators }: State, holders: number, bytes: number): numb
   return holders * (bytes - bytes / partsNeeded(validators.length) - partOverheadBytes);
 }
 
-/** The peers to which this node may pass its parts: those that have greeted it, and are still connected. */
+/** The peers to which this node may forward its parts: those that have greeted it, and are still connected. */
 export function readersOfParts({ greetings }: State): NodeId[] {
   return [...greetings].filter(([, greeting]) => greeting !== undefined).map(([node]) => node);
 }

@@ -1,5 +1,5 @@
 /**
- * Collects the parts of a leader's batches, passes this node's own part on, and rebuilds each AE.
+ * Collects the parts of a leader's batches, forwards this node's own part, and rebuilds each AE.
  *
  * Rule  a part is kept only with its leader's signature and its path, and only from the follower that holds it, or the leader for our own
  * Rule  the peer that delivers a part pays for it, in time and in memory. A rebuilt frame counts as the leader's
@@ -33,8 +33,8 @@ type Batch = {
   readonly charges: (readonly [Peer, number])[];
   /** How this node's own part came. */
   origin: Origin | undefined;
-  /** The frame of that part, until it is passed on. */
-  unpassed: Uint8Array | undefined;
+  /** The frame of that part, until it is forwarded. */
+  unforwarded: Uint8Array | undefined;
   /** True once later AEs no longer wait for it. Its parts may still come sooner than a whole copy. */
   isLate: boolean;
   isOver: boolean;
@@ -48,10 +48,10 @@ export type Parts = {
   /** By the peer that leads: its batches that are not rebuilt yet, and the whole AEs behind them. */
   readonly queues: Map<Peer, (Batch | PeerArrival)[]>;
   readonly keptBytes: Map<Peer, number>;
-  /** Bytes of the AEs whose parts this node has passed on in this term, less those that were committed since. */
-  passedBytes: number;
-  /** False while nothing has happened that lets another part be passed on. */
-  mayPass: boolean;
+  /** Bytes of the AEs whose parts this node has forwarded in this term, less those that were committed since. */
+  forwardedBytes: number;
+  /** False while nothing has happened that lets another part be forwarded. */
+  mayForward: boolean;
   /** The time for which this node has listened, counted while some batch waits. */
   clockMs: number;
   /** From consensus. */
@@ -65,14 +65,14 @@ export type Released = PeerArrival | (Origin & { readonly frame: Uint8Array });
 /** A part counts as at least so large, which bounds the number of batches that a peer can open. */
 const partBytesMin = 4096;
 /**
- * A batch whose part is passed on counts as at least so large, since each part costs the other followers a signature check. An honest
+ * A batch whose part is forwarded counts as at least so large, since each part costs the other followers a signature check. An honest
  * leader cuts no batch with less than half of this, so its commits make enough room.
  */
-const passedBytesMin = 1024;
+const forwardedBytesMin = 1024;
 
 export function createParts(): Parts {
   const maps = { batches: new Map(), queues: new Map(), keptBytes: new Map() };
-  return { ...maps, passedBytes: 0, mayPass: false, clockMs: 0, waitMs: 0, readers: [] };
+  return { ...maps, forwardedBytes: 0, mayForward: false, clockMs: 0, waitMs: 0, readers: [] };
 }
 
 /** Keeps a part that a known peer has delivered. Returns the reason to close its connection, if no honest node sends it. */
@@ -110,8 +110,8 @@ export function receivePart(state: State, { admitted, peer, connection }: PeerAr
   if (!isSpare) batch.pieces.set(position, new Uint8Array(piece));
   if (!isOwn) return void queueIfLateAndComplete(parts, batch, needed);
   batch.origin = { peer, connection, dueMs: parts.clockMs + parts.waitMs };
-  batch.unpassed = withHints(frame, hints);
-  parts.mayPass = true;
+  batch.unforwarded = withHints(frame, hints);
+  parts.mayForward = true;
   parts.queues.set(peer, [...(parts.queues.get(peer) ?? []), batch]);
   askForTime(state);
   return undefined;
@@ -126,7 +126,7 @@ function queueIfLateAndComplete({ queues }: Parts, batch: Batch, needed: number)
 function createBatch({ holders: _, root, ...numbers }: Part, holders: readonly NodeId[]): Batch {
   // The views would keep the first frame's memory.
   const part = { ...numbers, holders: new Uint8Array(), root: new Uint8Array(root) };
-  const open = { origin: undefined, unpassed: undefined, isLate: false, isOver: false };
+  const open = { origin: undefined, unforwarded: undefined, isLate: false, isOver: false };
   return { part, holders, pieces: new Map(), seen: new Set(), charges: [], ...open };
 }
 
@@ -183,22 +183,22 @@ export function passPartsTime(state: State, passedMs: number): void {
 }
 
 /**
- * Passes this node's own parts on. Each byte from the leader makes this node send many. So it does this only for the proven leader of
+ * Forwards this node's own parts. Each byte from the leader makes this node send many. So it does this only for the proven leader of
  * its term, and only within the bound on a leader's uncommitted bytes.
  */
-export function passParts({ parts, votes, config }: State): Post[] {
-  if (!parts.mayPass) return [];
-  parts.mayPass = false;
+export function forwardParts({ parts, votes, config }: State): Post[] {
+  if (!parts.mayForward) return [];
+  parts.mayForward = false;
   const posts: Post[] = [];
   for (const batch of parts.batches.values()) {
-    const { part, holders, unpassed: frame } = batch;
+    const { part, holders, unforwarded: frame } = batch;
     if (frame === undefined || part.term !== votes.term || part.leader !== votes.leader) continue;
-    const bytes = Math.max(passedBytesMin, part.frameBytes);
-    if (parts.passedBytes > 0 && parts.passedBytes + bytes > uncommittedBytesMax) break;
-    parts.passedBytes += bytes;
-    batch.unpassed = undefined;
+    const bytes = Math.max(forwardedBytesMin, part.frameBytes);
+    if (parts.forwardedBytes > 0 && parts.forwardedBytes + bytes > uncommittedBytesMax) break;
+    parts.forwardedBytes += bytes;
+    batch.unforwarded = undefined;
     const to = holders.filter((node) => node !== config.self && parts.readers.includes(node));
-    posts.push({ to: "sender", mail: { kind: "pass", to, frame, waitMs: parts.waitMs } });
+    posts.push({ to: "sender", mail: { kind: "forward", to, frame, waitMs: parts.waitMs } });
   }
   return posts;
 }
@@ -208,13 +208,13 @@ export function passParts({ parts, votes, config }: State): Post[] {
  * and tags for each, and headers that are small next to a batch in parts.
  */
 export function onPartsCommitted(state: State, entries: number, bytes: number): void {
-  state.parts.passedBytes = Math.max(0, state.parts.passedBytes - 2 * (bytes + 32 * entries));
+  state.parts.forwardedBytes = Math.max(0, state.parts.forwardedBytes - 2 * (bytes + 32 * entries));
   forgetParts(state, ({ part }) => isLatePart(state.votes, part));
 }
 
 /** This node has entered a term, or learned its leader. */
 export function onPartsTerm(state: State): void {
-  state.parts.passedBytes = 0;
+  state.parts.forwardedBytes = 0;
   forgetParts(state, ({ part }) => isLatePart(state.votes, part));
 }
 
@@ -224,13 +224,13 @@ export function onPartsConfigured(state: State): void {
 }
 
 function forgetParts({ parts }: State, isUseless: (batch: Batch) => boolean): void {
-  parts.mayPass = true;
+  parts.mayForward = true;
   for (const [name, batch] of parts.batches) {
     if (!isUseless(batch)) continue;
     parts.batches.delete(name);
     batch.isOver = true;
     batch.pieces.clear();
-    batch.unpassed = undefined;
+    batch.unforwarded = undefined;
     for (const [peer, bytes] of batch.charges) parts.keptBytes.set(peer, (parts.keptBytes.get(peer) ?? 0) - bytes);
   }
 }

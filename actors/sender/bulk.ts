@@ -18,7 +18,7 @@ export type BulkState = {
   termsLed: number;
   /** The number of answers with entries that each peer was sent. */
   readonly answersTo: Map<NodeId, number>;
-  /** The last time in which no parts were passed on to each peer. */
+  /** The last time in which no parts were forwarded to each peer. */
   partPauses: Map<NodeId, Pause>;
 };
 

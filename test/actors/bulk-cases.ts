@@ -49,7 +49,7 @@ function answerTo(node: number): Mail {
 }
 
 function partTo(...nodes: number[]): Mail {
-  return { kind: "pass", to: nodes as NodeId[], frame: new Uint8Array(100), waitMs };
+  return { kind: "forward", to: nodes as NodeId[], frame: new Uint8Array(100), waitMs };
 }
 
 function letPartExpire(bench: ReturnType<typeof senderBench>): void {

@@ -58,8 +58,8 @@ function appends(bench: Bench): number[] {
   return bench.posts.flatMap(({ mail }) => (mail.kind === "appendEntries" ? [mail.header.prevIndex] : []));
 }
 
-function passes({ posts }: Bench): (readonly number[])[] {
-  return posts.flatMap(({ mail }) => (mail.kind === "pass" ? [mail.to] : []));
+function forwards({ posts }: Bench): (readonly number[])[] {
+  return posts.flatMap(({ mail }) => (mail.kind === "forward" ? [mail.to] : []));
 }
 
 function listen(bench: Bench, ms: number): void {
@@ -69,20 +69,20 @@ function listen(bench: Bench, ms: number): void {
 const large = (seed: number): Uint8Array => new Uint8Array(1024 * 1024).fill(seed);
 
 export const partsCases: Readonly<Record<string, () => void>> = {
-  "its own part and any other rebuild the AE, and only its own is passed on": () => {
+  "its own part and any other rebuild the AE, and only its own is forwarded": () => {
     for (const other of [2, 3]) {
       const bench = follower();
       const parts = partsOf(appendAfter(10));
       for (const _ of ["once", "again"]) deliver(bench, leader, parts[0]);
       assert.deepEqual(appends(bench), []);
       for (const node of [other, 5 - other]) deliver(bench, node, parts[node]);
-      assert.deepEqual([appends(bench), passes(bench), bench.closes], [[10], [[2, 3]], []]);
+      assert.deepEqual([appends(bench), forwards(bench), bench.closes], [[10], [[2, 3]], []]);
     }
   },
   "a peer that has not greeted gets no part": () => {
     const bench = follower(true, [1, 3]);
     deliver(bench, leader, partsOf(appendAfter(10))[0]);
-    assert.deepEqual(passes(bench), [[3]]);
+    assert.deepEqual(forwards(bench), [[3]]);
   },
   "a part with any changed byte is not kept, and closes only its deliverer's connection": () => {
     const parts = partsOf(appendAfter(10));
@@ -128,11 +128,11 @@ export const partsCases: Readonly<Record<string, () => void>> = {
     const balanceIn = ({ state }: Bench): number => accountOf(state.accounts, peerAccountId(leader, true)).left;
     assert(balanceIn(cut) <= balanceIn(whole));
   },
-  "a tiny part uses up a kibibyte of the bound on parts that are passed on": () => {
+  "a tiny part uses up a kibibyte of the bound on parts that are forwarded": () => {
     const bench = follower();
-    bench.state.parts.passedBytes = uncommittedBytesMax - 3 * 1024;
+    bench.state.parts.forwardedBytes = uncommittedBytesMax - 3 * 1024;
     for (let seed = 0; seed < 10; seed++) deliver(bench, leader, partsOf(Uint8Array.of(seed))[0]);
-    assert.equal(passes(bench).length, 3);
+    assert.equal(forwards(bench).length, 3);
   },
   "parts that give no AE are the leader's fault": () => {
     const timeout = frameOf({ $case: "timeout", value: { term, node: leader } });
@@ -190,23 +190,23 @@ export const partsCases: Readonly<Record<string, () => void>> = {
     listen(bench, waitMs);
     assert.deepEqual(appends(bench), [50]);
   },
-  "a part is passed on only once its signer is the proven leader of the term": () => {
+  "a part is forwarded only once its signer is the proven leader of the term": () => {
     const bench = follower(false);
     deliver(bench, leader, partsOf(appendAfter(10))[0]);
     deliver(bench, 2, partsOf(appendAfter(10), { leader: 2 as NodeId })[0]);
     deliver(bench, 2, partsOf(appendAfter(10), { leader: 2 as NodeId, term: (term + 1) as Term })[0]);
-    assert.deepEqual(passes(bench), []);
+    assert.deepEqual(forwards(bench), []);
     bench.mail({ kind: "term", term, leader });
-    assert.deepEqual(passes(bench), [[2, 3]]);
+    assert.deepEqual(forwards(bench), [[2, 3]]);
   },
-  "parts are passed on within the bound on uncommitted bytes, and only committed bytes make room": () => {
+  "parts are forwarded within the bound on uncommitted bytes, and only committed bytes make room": () => {
     const bench = follower();
     const fitting = Math.floor(uncommittedBytesMax / large(0).length);
     for (let seed = 0; seed <= fitting; seed++) deliver(bench, leader, partsOf(large(seed))[0]);
     bench.mail({ kind: "committedUpTo", index: 1 as LogIndex, bytes: 100 });
-    assert.equal(passes(bench).length, fitting);
+    assert.equal(forwards(bench).length, fitting);
     bench.mail({ kind: "committedUpTo", index: 20 as LogIndex, bytes: large(0).length });
-    assert.equal(passes(bench).length, fitting + 1);
+    assert.equal(forwards(bench).length, fitting + 1);
   },
   "a peer that floods parts fills only its own share of the memory": () => {
     const bench = follower();
@@ -228,7 +228,7 @@ export const partsCases: Readonly<Record<string, () => void>> = {
       bench.mail(mail);
       deliver(bench, leader, parts[0]);
       const { batches, keptBytes } = bench.state.parts;
-      assert.deepEqual([batches.size, [...keptBytes.values()], passes(bench)], [0, [0], []]);
+      assert.deepEqual([batches.size, [...keptBytes.values()], forwards(bench)], [0, [0], []]);
     }
   },
 };

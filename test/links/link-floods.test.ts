@@ -23,7 +23,7 @@ for (const tcp of ["cubic", "bbr"]) {
     const slow = at(figures.nodes, figures.slowNode);
     // Its parts for the two other followers are together as large as the flood. Its uplink carries a tenth of them.
     const backlogBytesMax = (flood.megabytes * 1e6) / 4;
-    t.true(slow.partsPassedOn > 0, "the slow node has had parts to pass on");
+    t.true(slow.partsForwarded > 0, "the slow node has had parts to forward");
     t.true(slow.droppedFrames > 0, "it has dropped stale parts");
     t.true(slow.queuedBytes < backlogBytesMax, "its queues stay short");
     t.true(figures.sentInWaitBytes < backlogBytesMax, "the answer does not wait for its backlog");

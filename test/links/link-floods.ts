@@ -75,7 +75,7 @@ export type NodeFigures = {
   readonly queuedBytes: number;
   readonly droppedFrames: number;
   readonly batchesCut: number;
-  readonly partsPassedOn: number;
+  readonly partsForwarded: number;
   readonly relays: number;
 };
 
@@ -210,7 +210,7 @@ function figuresBetween(before: Reading, after: Reading): NodeFigures {
     queuedBytes: after.peers.reduce((sum, peer) => sum + peer.queuedBytes, 0),
     droppedFrames: growth(({ peers }) => peers.reduce((sum, peer) => sum + peer.dropped, 0)),
     batchesCut: growth(({ counters }) => counters.sender?.part),
-    partsPassedOn: growth(({ counters }) => counters.sender?.["parts passed on"]),
+    partsForwarded: growth(({ counters }) => counters.sender?.["parts passed on"]),
     relays: growth(({ counters }) => counters.sender?.relay),
   };
 }

@@ -34,7 +34,7 @@ function waitAfterCrashMs(options: ClosedLoopClusterOptions, isSlow: boolean): n
   return cluster.now() - crashedMs;
 }
 
-test("a follower that cannot pass its parts on does not delay the next leader", (t) => {
+test("a follower that cannot forward its parts does not delay the next leader", (t) => {
   const slowMs = waitAfterCrashMs(alwaysCut, true);
   const usualMs = waitAfterCrashMs(whole, false);
   t.true(slowMs < usualMs + 1000, `${slowMs} and ${usualMs} ms`);

@@ -179,7 +179,7 @@ export interface Timeout {
 }
 
 /**
- * PART: the frame of one of my AEs travels in parts, one of which follows as this frame's hints. Followers pass it on unchanged.
+ * PART: the frame of one of my AEs travels in parts, one of which follows as this frame's hints. Followers forward it unchanged.
  * Only for a node that has greeted the sender.
  */
 export interface Part {

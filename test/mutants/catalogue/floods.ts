@@ -11,7 +11,7 @@ const fixed = { run: "parts", liars: false } as const;
 export const floodMutants: readonly Mutant[] = [
   {
     name: "bulk-parts-before-votes",
-    breaks: "parts that a follower passes on share the connection of its votes",
+    breaks: "parts that a follower forwards share the connection of its votes",
     file: "actors/sender.ts",
     find: "io.transmit(node, frame, bulkOfPart(bulk, node, waitMs))",
     replace: "io.transmit(node, frame)",
