@@ -1,4 +1,4 @@
-/** The commands of the examples cost about the same however many items are open. `node test/hopper/finance/open-items.ts` measures their time. */
+/** The commands of the examples cost about the same however many items are open. time-open-items.ts measures their time. */
 import test from "ava";
 import { cases } from "../../search-size.ts";
 import { bookLoad, holdsLoad } from "./open-items.ts";
