@@ -1,7 +1,15 @@
 /**
  * The six rules that a bank's export has to meet before its new rows are posted. docs/books.md has them as a table.
  *
- * Rule  if the file and the book allow two readings, the import stops. Nothing here estimates which one is likelier
+ * Rule  if the file and the book allow two readings, the import stops
+ *
+ * The rules rest on assumptions, which a file or a book can break:
+ * - Rule 1: if most amounts are negative and no column of sides disagrees, a minus marks money that leaves the account
+ *   (`hasBankSigns` in sheet/stage-rows.ts).
+ * - A book does not record where a posting came from. A posting counts as imported if its legs and its reference look
+ *   like those of an import (`originTest` in match-bank.ts).
+ * - A pending payment settles within `settlingDays`, and keeps its amount or a word of its memo. A posting by hand
+ *   reaches the bank within `clearingDays`.
  */
 import { daysBetween, shiftDay } from "./days.ts";
 import type { FileJob } from "./file-job.ts";
