@@ -34,7 +34,7 @@ export type Usage = {
   readonly disk: number;
   /** Of the thread that delays links. */
   readonly relays: number;
-  /** Of the leader's link, if its rate is known. */
+  /** Of the busiest node's link, if its rate is limited. */
   readonly link: number;
 };
 

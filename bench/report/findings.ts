@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { at } from "../data/at.ts";
 import type { ClusterRecord, Observation, Usage } from "../data/journal.ts";
 import type { RunFile } from "../data/run-file.ts";
-import { spreadOf } from "../data/series.ts";
+import { labelled, spreadOf } from "../data/series.ts";
 import { inMemoryMark } from "../data/storage.ts";
 import { type Measurement, variantLabel, withoutSwept } from "../data/traits.ts";
 import { lineCharactersMax } from "./charts.ts";
@@ -16,20 +16,21 @@ import { findWorkBound } from "./work-bounds.ts";
 export const fullShare = 0.85;
 /** Batches wait for their syncs in sequence, so the disk dominates once they take half of the time. */
 const diskShare = 0.5;
-/** The leader's link also carries answers and packet headers, which are not counted, and a node may lead for only part of a run. */
-const linkShare = 0.3;
+/** Batches cross a link in bursts, so from this share on, more commands in flight may only wait for it. A guess. */
+const busyLinkShare = 0.5;
 const driftMax = 0.15;
 /** The usual level of significance. */
 const driftChanceMax = 0.05;
 const otherProgramsMax = 0.2;
 const namesMax = 6;
+/** A caption with more lines of limits would crowd out its picture. */
+const limitLinesMax = 3;
 
 /** The resource that limits a load; undefined if none is exhausted. */
 export function limitOf(usage: Usage): keyof Usage | undefined {
-  const processors = ["cores", "generator", "thread", "relays"] as const;
-  const busiest = processors.reduce((most, name) => (usage[name] > usage[most] ? name : most));
+  const resources = ["cores", "generator", "thread", "relays", "link"] as const;
+  const busiest = resources.reduce((most, name) => (usage[name] > usage[most] ? name : most));
   if (usage[busiest] >= fullShare) return busiest;
-  if (usage.link >= linkShare) return "link";
   return usage.disk >= diskShare ? "disk" : undefined;
 }
 
@@ -218,7 +219,8 @@ const resourceNames = {
   thread: { short: "one thread of a node", long: "one thread of a node" },
   disk: { short: "disk", long: "the disk" },
   relays: { short: "relays", long: "the relays that delay the links" },
-  link: { short: "link", long: "the leader's link" },
+  link: { short: "link", long: "a node's link" },
+  none: { short: "nothing full", long: "no single resource" },
   prices: { short: "offered gas", long: "the followers' bound on the work in a round" },
   applier: { short: "work ahead", long: "the leader's bound on the work ahead" },
   window: { short: "window", long: "the bound on the work in each batch" },
@@ -273,27 +275,48 @@ function limitLines(file: RunFile): string[] {
   return [...Map.groupBy(limits, ({ resource, subject }) => `${resource} ${subject}`).values()].map((all) => {
     const { long, subject, advice } = at(all, 0);
     const { min, max } = spreadOf(all.map(({ share }) => Math.min(100, Math.round(100 * share))));
-    const where = all.length === names.size ? "" : `: ${listed(all.map(({ name }) => name))}`;
+    const where =
+      all.length === names.size
+        ? ""
+        : `: ${listed(
+            all.map(({ name }) => name),
+            all.length,
+          )}`;
     const unit = advice === undefined ? "busy" : "of the time";
     return `${limitedBy(file)} ${long} (${subject} ${min === max ? min : `${min} to ${max}`} % ${unit})${where}.`;
   });
 }
 
-/** For a caption: the most frequent limit, and the exceptions by name if they fit in the line. Empty if nothing was observed. */
-export function limitLine(file: RunFile, labelOf = ({ name }: Measurement): string => name): string {
+/**
+ * For a caption: each limit with its measurements, which the limit of the majority leaves unnamed. If the names do not fit, it counts
+ * them. Empty if nothing was observed.
+ */
+export function limitLine(
+  file: RunFile,
+  labelOf: (measurement: Measurement) => string = shortLabels(observationsByLoad(file)),
+): string {
   const limits = limitsOf(file);
   const groups = [...Map.groupBy(limits, ({ long }) => long)].sort(([, a], [, b]) => b.length - a.length);
   const lines = limitLines(file);
   if (lines.length <= 1) return lines.join("");
-  const named = groups.map(([resource, all], i) =>
-    i === 0 ? resource : `With ${all.map(labelOf).join(" or ")}, the limit is ${resource}`,
-  );
-  const line = `${limitedBy(file)} ${named.join(". ")}.`;
-  if (line.length <= lineCharactersMax) return line;
+  const when = file.settings.fault === undefined ? "" : " before the fault";
+  const named = groups.map(([long, all]) => {
+    if (2 * all.length > limits.length) return `${limitedBy(file)} ${long}.`;
+    const verdict = long === resourceNames.none.long ? `nothing is full${when}` : `the limit${when} is ${long}`;
+    return `With ${all.map(labelOf).join(" or ")}, ${verdict}.`;
+  });
+  const line = named.join(" ");
+  if (line.length <= limitLinesMax * lineCharactersMax) return line;
   const counted = groups.map(
     ([resource, all], i) => `${resource} in ${all.length}${i === 0 ? ` of ${limits.length} cases` : ""}`,
   );
   return `${limitedBy(file)} ${counted.join(", by ")}.`;
+}
+
+/** Names a measurement without the parts that all names have. */
+function shortLabels(all: readonly Measurement[]): (measurement: Measurement) => string {
+  const isShared = (part: string): boolean => all.every(({ name }) => name.split(", ").includes(part));
+  return ({ name }) => labelled(...name.split(", ").filter((part) => !isShared(part))) || name;
 }
 
 /** Small batches keep the cores busy with votes. A sweep shows that: with more messages in flight, a command costs less than half. */
@@ -347,12 +370,17 @@ function findLimit(
   if (limit !== undefined) return { resource: limit, subject: subjects[limit], share: usage[limit] };
   const bound = findWorkBound(runs);
   if (bound !== undefined) return { ...bound, subject: "commands were held back for" };
-  return { resource: load === "flood" ? "inFlight" : "roundTrips", subject: "the cores were only", share: usage.cores };
+  if (usage.link >= busyLinkShare) return { resource: "none", subject: "the busiest link was", share: usage.link };
+  return {
+    resource: load === "flood" ? "inFlight" : "roundTrips",
+    subject: usage.link > 0 ? "the cores and the links were at most" : "the cores were only",
+    share: Math.max(usage.cores, usage.link),
+  };
 }
 
-function listed(all: readonly string[]): string {
+function listed(all: readonly string[], countMax = namesMax): string {
   // The unnamed measurement is the main one, so a list of the others would mislead.
   const names = all.includes("") ? [] : [...new Set(all)];
-  const more = names.length > namesMax ? [`and ${names.length - namesMax} more`] : [];
-  return [...names.slice(0, namesMax), ...more].join("; ");
+  const more = names.length > countMax ? [`and ${names.length - countMax} more`] : [];
+  return [...names.slice(0, countMax), ...more].join("; ");
 }

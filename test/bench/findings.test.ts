@@ -51,9 +51,13 @@ test("a drift counts if chance does not explain it", (t) => {
 
 test("a caption names the exceptions to its limit, or counts them if the names are long", (t) => {
   const run = runOn("ext4", 3, "packed", 16);
-  t.is(limitLine(run), "Limited by the commands in flight. With b, the limit is one thread of a node.");
+  t.is(limitLine(run), "With a, the limit is the commands in flight. With b, the limit is one thread of a node.");
   t.is(
-    limitLine(run, ({ name }) => name.repeat(100)),
+    limitLine(runWith({ "a, demo": {}, "b, demo": { thread: 0.97 }, "c, demo": {} })),
+    "Limited by the commands in flight. With b, the limit is one thread of a node.",
+  );
+  t.is(
+    limitLine(run, ({ name }) => name.repeat(200)),
     "Limited by the commands in flight in 1 of 2 cases, by one thread of a node in 1.",
   );
 });
@@ -64,7 +68,7 @@ test("a flood with faults counts all changes of the leader, and says that its li
   const conditions = { warmUps: [], observations: [], ...calm.conditions, clusters };
   const run = { ...calm, settings: { fault: ["forge"] }, conditions };
   t.regex(findingsOf(run).join("\n"), /^Before the fault, .*leader changes 7 \(forge\)/s);
-  t.regex(limitLine(run), /^Before the fault, the rate was limited by the commands in flight\. With b, /);
+  t.regex(limitLine(run), /^With a, the limit before the fault is the commands in flight\. With b, /);
 });
 
 test("the floods before different faults have one load, and get one verdict", (t) => {
@@ -117,6 +121,34 @@ test("the limit is the exhausted resource", (t) => {
   for (const name of Object.keys(idle)) t.is(String(limitOf({ ...idle, [name]: 0.9 })), name);
   t.is(limitOf({ ...idle, cores: 0.9, disk: 0.95 }), "cores", "a sync also waits for a core");
 });
+
+test("a link is blamed only if it is full, and a run says how busy it was otherwise", (t) => {
+  const lineAt = (usage: Partial<Usage>) => limitLine(runWith({ "": usage }));
+  t.is(lineAt({ link: 0.85 }), "Limited by a node's link (it was 85 % busy).");
+  t.is(lineAt({ link: 0.99, cores: 0.86 }), "Limited by a node's link (it was 99 % busy).");
+  t.is(lineAt({ link: 0.86, cores: 0.99 }), "Limited by the machine's cores (they were 99 % busy).");
+  t.is(lineAt({ link: 0.84 }), "Limited by no single resource (the busiest link was 84 % busy).");
+  t.is(lineAt({ link: 0.5 }), "Limited by no single resource (the busiest link was 50 % busy).");
+  t.is(lineAt({ link: 0.49 }), "Limited by the commands in flight (the cores and the links were at most 49 % busy).");
+  t.is(
+    limitLine(runWith({ a: { link: 0.99 }, b: { link: 0.7 } })),
+    "With a, the limit is a node's link. With b, nothing is full.",
+  );
+});
+
+test("the findings name the limit of every variant, however many there are", (t) => {
+  const names = [..."abcdefgh"];
+  const run = runWith({ ...Object.fromEntries(names.map((name) => [name, { cores: 0.9 }])), i: {} });
+  t.is(findingsOf(run)[0], `Limited by the machine's cores (they were 90 % busy): ${names.join("; ")}.`);
+});
+
+/** A flood for each name, in which all other resources are idle. */
+function runWith(usages: Readonly<Record<string, Partial<Usage>>>): RunFile {
+  const run = runOn("ext4", 3, "packed", 16);
+  const [seen] = run.conditions?.observations ?? [];
+  const observations = Object.entries(usages).map(([name, usage]) => ({ ...seen, name, usage: { ...idle, ...usage } }));
+  return { ...run, conditions: { clusters: [], warmUps: [], observations } };
+}
 
 function runOn(storage: string, syncMs: number, layout: string, limit: number): RunFile {
   const seen: Observation = {

@@ -41,7 +41,7 @@ test.serial(
     t.true(rowsOf(rows, "latency p50").every(({ value }) => value >= 60));
     t.regex(
       readFileSync(join(aside, "flood.svg"), "utf8"),
-      /Limited by .*Incomplete: payload=900: load.mjs: a query was refused/,
+      /(Limited by|the limit is) .*Incomplete: payload=900: load.mjs: a query was refused/,
     );
     t.regex(readFileSync(join(aside, "figures.md"), "utf8"), /^Conditions: .*timeoutScale 2/m);
     t.regex(readFileSync(join(aside, "flood-nodes.log"), "utf8"), /payload=900, node0 <==\n./);
