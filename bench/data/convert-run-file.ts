@@ -1,5 +1,7 @@
 /** Brings a run file of any version into today's form, as it is read. Its values stay as they were measured. */
 
+import { at } from "./at.ts";
+import type { Observation } from "./journal.ts";
 import {
   ceilingMetric,
   type Stage,
@@ -13,17 +15,79 @@ import {
 } from "./metrics.ts";
 import { withTraits } from "./old-labels.ts";
 import type { RunFile } from "./run-file.ts";
-import { ofMetric, type Summary } from "./series.ts";
+import { labelled, ofMetric, type Row, type Summary } from "./series.ts";
 import { placement, type Setup } from "./setup.ts";
+import type { Measurement } from "./traits.ts";
 
-export function convertRunFile(file: RunFile): RunFile {
+export function convertRunFile(saved: RunFile): RunFile {
+  const file = withKillNamed(saved);
   const shares = withUnansweredShares(file.summary, Number(file.settings.seconds ?? 1));
   const converted = withTraits({
     ...file,
     setup: withPlacement(file.setup),
     summary: withCensoredWaits(withJoinedStages(withCeiling(shares))),
   });
-  return { ...converted, summary: converted.summary.map(withLastStageRenamed) };
+  return withHostSizes({ ...converted, summary: converted.summary.map(withLastStageRenamed) });
+}
+
+/** Before version 0.15, a plain `recovery` has no series, and names its figures after "the kill". */
+function withKillNamed(file: RunFile): RunFile {
+  const { benchmark, settings, summary, rows, samples, conditions } = file;
+  if (benchmark !== "recovery" || summary.some(({ series }) => series !== "")) return file;
+  const renamed = <Item extends Pick<Row, "series" | "metric">>(item: Item): Item => ({
+    ...item,
+    series: labelled("kill", item.series),
+    metric: item.metric.replace("the kill", "the fault"),
+  });
+  const named = <Item extends Measurement>(item: Item): Item => ({ ...item, name: "kill" });
+  return {
+    ...file,
+    settings: { ...settings, fault: ["kill"] },
+    summary: summary.map(renamed),
+    rows: rows.map(renamed),
+    samples: samples.map(renamed),
+    ...(conditions && {
+      conditions: { ...conditions, clusters: conditions.clusters.map(named), warmUps: conditions.warmUps.map(named) },
+    }),
+  };
+}
+
+/**
+ * In version 0.14, `hosts` gives all sizes one name. An observation and its rows have the generator's busy share in common, to the last
+ * digit, and that proves its size. Without this proof, the observations are left out, so that no limit is named.
+ */
+function withHostSizes(file: RunFile): RunFile {
+  const { benchmark, settings, rows, conditions } = file;
+  const hasSizes = ["hosts", "host-sizes"].includes(benchmark) && [settings.nodes].flat().length > 1;
+  if (!hasSizes || conditions === undefined) return file;
+  const { clusters, warmUps, observations, parts = [] } = conditions;
+  if ([...clusters, ...observations].some(({ traits }) => traits?.swept?.nodes !== undefined)) return file;
+  const busyRows = rows.filter(({ metric }) => metric === "load generator busy");
+  const proven: Observation[] = [];
+  for (const observation of observations) {
+    const [row, ...others] = busyRows.filter(({ value }) => value === 100 * observation.usage.generator);
+    if (row !== undefined && others.length === 0) proven.push(withSize(observation, String(row.x)));
+  }
+  // A size that failed has observations, but no rows.
+  const kept = proven.length === busyRows.length ? proven : [];
+  const sizes = [...new Set(kept.map(({ traits }) => String(traits?.swept?.nodes)))];
+  // The sizes ran one after the other, each with one cluster and one warm-up.
+  const inOrder = <Item extends Measurement>(items: Item[]): Item[] =>
+    items.length === sizes.length ? items.map((item, place) => withSize(item, at(sizes, place))) : items;
+  return {
+    ...file,
+    conditions: {
+      clusters: inOrder(clusters),
+      warmUps: inOrder(warmUps),
+      observations: kept,
+      // The warning of other programs needs no size.
+      parts: kept.length > 0 ? parts : observations,
+    },
+  };
+}
+
+function withSize<Item extends Measurement>(item: Item, nodes: string): Item {
+  return { ...item, name: labelled(`nodes=${nodes}`, item.name), traits: { ...item.traits, swept: { nodes } } };
 }
 
 /** Run files before version 0.15 name the last stage after the client. `compare` pairs figures by their names. */

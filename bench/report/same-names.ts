@@ -1,13 +1,8 @@
 /** Gives one name to figures that runs or variants name differently, for pictures and comparisons. Run files keep their names. */
-import { withKillNames } from "../data/kill-figures.ts";
 import type { RunFile } from "../data/run-file.ts";
 
-export function withSameNames(run: RunFile, all: readonly RunFile[] = [run]): RunFile {
-  return withMemoryName(withKillNames(run, all), all);
-}
-
 /** A node without neighbours is a process too. */
-function withMemoryName(run: RunFile, all: readonly RunFile[]): RunFile {
+export function withSameNames(run: RunFile, all: readonly RunFile[] = [run]): RunFile {
   const metric = "greatest memory of a process";
   if (!all.some(({ summary }) => summary.some((figure) => figure.metric === metric))) return run;
   const summary = run.summary.map((figure) =>

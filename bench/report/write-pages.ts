@@ -11,8 +11,8 @@ import { join } from "node:path";
 import { usualBatchDelayMs } from "../../config/settings/node-keys.ts";
 import { at } from "../data/at.ts";
 import { partNames, publishedParts } from "../data/axes.ts";
+import { convertRunFile } from "../data/convert-run-file.ts";
 import { ownRoot } from "../data/installation.ts";
-import { withTraits } from "../data/old-labels.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { ofMetric, type Summary } from "../data/series.ts";
 import { commitText, coresText, type Setup } from "../data/setup.ts";
@@ -110,7 +110,7 @@ export function writeBlock(run: string, blocks: string, folder: string = publish
 function readRun(run: string, folder: string): RunFile | undefined {
   const path = join(folder, `${run}.json`);
   // Written by run-file.ts.
-  return existsSync(path) ? withTraits(JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
+  return existsSync(path) ? convertRunFile(JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
 }
 
 function blockOf(file: RunFile, block: string, folder: string): string {

@@ -1,6 +1,7 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
 import { at } from "../../bench/data/at.ts";
+import { convertRunFile } from "../../bench/data/convert-run-file.ts";
 import { victimMetric } from "../../bench/data/metrics.ts";
 import { checkCounts, haveSameEnd } from "../../bench/faults/audit-logs.ts";
 import { momentMetrics } from "../../bench/faults/fault.ts";
@@ -25,7 +26,7 @@ import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
 import { ownClock } from "../own-clock.ts";
 import { cluster, commandOf, digest, frameOf, seedOfNode } from "../wire/cluster.ts";
-import { sampleRun } from "./sample-run.ts";
+import { sampleRun, unconvertedRun } from "./sample-run.ts";
 
 const keys: ValidatorKeys = {
   clusterId: cluster,
@@ -190,12 +191,12 @@ test("the picture of shares names the censored client's wait, and says if it end
   t.notRegex(await drawn({ [shareMetrics.afterwards]: 1 }), /do not cover/);
 });
 
-test("a plain recovery is compared with the rows of kill in a run of several faults", (t) => {
+test("an old plain recovery is compared with the rows of kill in a run of several faults", (t) => {
   const figures = (event: string, ms: number) => ({
     [`gap from the ${event} to the next commit`]: ms,
     "longest silence": ms,
   });
-  const plain = sampleRun("recovery", { rows: rowsOf("", "ms", figures("kill", 200)) });
+  const plain = convertRunFile(unconvertedRun("recovery", { rows: rowsOf("", "ms", figures("kill", 200)) }));
   const rows = [...rowsOf("kill", "ms", figures("fault", 100)), ...rowsOf("equivocate", "ms", figures("fault", 999))];
   const several = sampleRun("recovery", { rows });
   t.regex(
@@ -203,7 +204,7 @@ test("a plain recovery is compared with the rows of kill in a run of several fau
     /^gap from the fault to the next commit, kill +200 +100 .*\nlongest silence, kill +200 +100 /m,
   );
   t.regex(renderComparison(several, plain), /^longest silence, kill +100 +200 /m);
-  t.regex(renderComparison(plain, plain), /^gap from the kill to the next commit +200 +200 /m);
+  t.regex(renderComparison(plain, plain), /^gap from the fault to the next commit, kill +200 +200 /m);
 });
 
 test("one run gets one column, and a count has no decimals", (t) => {
