@@ -2,13 +2,15 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { csvOf } from "../../gateway/csv.ts";
+import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import type { Comparison } from "./comparison.ts";
 import type { Conditions } from "./journal.ts";
+import { stageNames } from "./metrics.ts";
 import type { Refusals } from "./refusals.ts";
 import type { Row, Summary } from "./series.ts";
 import { summarize } from "./series.ts";
 import type { Setup } from "./setup.ts";
+import type { Traits } from "./traits.ts";
 
 export type Settings = Readonly<Record<string, number | string | boolean | readonly number[] | readonly string[]>>;
 
@@ -86,7 +88,10 @@ const setupColumns: readonly Fact[] = [
   "packages",
 ];
 
-/** CSV with a header; the setup is in each line, so that files can be concatenated. */
+/** Also for the file of samples, which lacks most of them: a trait has the same heading in both files. */
+const fixedColumns: readonly string[] = [...columns, ...setupColumns, "workload", "settings"];
+
+/** CSV with a header. Each line has the setup, so that the lines of several runs can be joined, and ends with its traits. */
 export function renderCsv(
   rows: readonly Row[],
   setup: Setup,
@@ -96,8 +101,47 @@ export function renderCsv(
   const values = facts.map((column) => factText(setup[column]));
   const asked =
     settings === undefined ? {} : { workload: String(settings.workload ?? ""), settings: JSON.stringify(settings) };
-  const lines = rows.map((row) => [...columns.map((column) => row[column]), ...values, ...Object.values(asked)]);
-  return csvOf([[...columns, ...facts, ...Object.keys(asked)], ...lines], false);
+  const swept = traitColumns(
+    rows.map(({ traits }) => traits?.swept ?? {}),
+    "swept",
+    fixedColumns,
+  );
+  const taken = [...fixedColumns, ...swept.map(({ heading }) => heading)];
+  const traits = [
+    ...swept,
+    ...traitColumns(
+      rows.map((row) => traitCells(row.traits)),
+      "trait",
+      taken,
+    ),
+  ];
+  const header = [...columns, ...facts, ...Object.keys(asked), ...traits.map(({ heading }) => heading)];
+  const lines = rows.map((row, line) => [
+    ...columns.map((column) => row[column]),
+    ...values,
+    ...Object.values(asked),
+    ...traits.map(({ cells }) => cells[line] ?? null),
+  ]);
+  return csvOf([header, ...lines], false);
+}
+
+type Cells = Readonly<Record<string, CsvCell | undefined>>;
+
+/** A column for each name that has a value in some line. A name that is taken gets the prefix, as in `trait_cores`. */
+function traitColumns(
+  lines: readonly Cells[],
+  prefix: string,
+  taken: readonly string[],
+): { readonly heading: string; readonly cells: readonly (CsvCell | undefined)[] }[] {
+  const names = new Set(lines.flatMap((line) => Object.keys(line).filter((name) => line[name] !== undefined)));
+  return [...names].map((name) => ({
+    heading: taken.includes(name) ? `${prefix}_${name}` : name,
+    cells: lines.map((line) => line[name]),
+  }));
+}
+
+function traitCells({ swept: _, ...traits }: Traits = {}): Cells {
+  return { ...traits, stage: traits.stage === undefined ? undefined : stageNames[traits.stage] };
 }
 
 function factText(fact: Setup[Fact]): string | number | boolean {

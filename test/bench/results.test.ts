@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { parse } from "csv-parse/sync";
 import { convertRunFile } from "../../bench/data/convert-run-file.ts";
 import { renderCsv, renderJson, writeRunFile } from "../../bench/data/run-file.ts";
 import { type Row, spreadOf, summarize } from "../../bench/data/series.ts";
@@ -108,6 +109,32 @@ test("CSV quotes where necessary, and each line has as many fields as the header
   t.is(fields.length, head.split(",").length);
 });
 
+test("the CSV ends with a column for each swept value and each other trait, and repeats no heading", (t) => {
+  const { setup, settings } = sampleRun("latency");
+  const all: Row["traits"][] = [
+    { swept: { open: "8", engine: "simd", rate: "=1+1" }, via: "gateway", percentile: 99.9 },
+    { swept: { open: "64" }, stage: 0, fault: "kill", isVictim: true },
+    { workload: "demo", cores: 1, rate: 500 },
+    undefined,
+  ];
+  const rows = all.map((traits) => ({ ...sampleRows[0], traits }));
+  const [plain = []]: string[][] = parse(renderCsv(sampleRows, setup, settings));
+  const [header = [], ...lines]: string[][] = parse(renderCsv(rows, setup, settings));
+  t.deepEqual(header.slice(0, plain.length), plain);
+  t.is(new Set(header).size, header.length);
+  t.deepEqual(
+    [header, ...lines].map((line) => line.slice(plain.length).join()),
+    [
+      "open,swept_engine,rate,via,percentile,stage,fault,isVictim,trait_workload,trait_cores,trait_rate",
+      "8,simd,'=1+1,gateway,99.9,,,,,,",
+      "64,,,,,sent late,kill,true,,,",
+      ",,,,,,,,demo,1,500",
+      ",,,,,,,,,,",
+    ],
+  );
+  t.regex(renderCsv(rows, setup, undefined, ["commit"]), /^series,.*,value,commit,open,swept_engine,.*,trait_cores,/);
+});
+
 test("the files hold what was measured", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -120,7 +147,7 @@ test("the files hold what was measured", (t) => {
   const [json = "", csv = "", samples = ""] = paths.map((path) => readFileSync(path, "utf8"));
   t.deepEqual(JSON.parse(json), JSON.parse(JSON.stringify(file)));
   t.is(csv.split("\n").length, sampleRows.length + 2);
-  t.regex(csv, /,workload,settings\n.*""commands"":5000/);
+  t.regex(csv, /,workload,settings,batching\n.*""commands"":5000/);
   t.regex(renderCsv([{ ...sampleRows[0], series: "=a.mjs", x: -50 }], file.setup), /^'=a\.mjs,nodes,-50,/m);
   t.is(samples.split("\n").length, 4);
   t.deepEqual(JSON.parse(renderJson(sampleRun("throughput", { rows: [] }))).rows, []);
