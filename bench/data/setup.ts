@@ -24,7 +24,7 @@ export type Setup = Hardware & {
   /** With `--hosts`. */
   readonly hosts?: readonly (Hardware & { readonly role: string; readonly ssh: string })[];
   readonly juno: string;
-  /** Commit of the checkout. */
+  /** Of the checkout, or of the one that the package was built from. */
   readonly commit: string;
   /** Whether files differ from that commit. */
   readonly dirty: boolean;

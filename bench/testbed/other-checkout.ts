@@ -13,7 +13,7 @@ import { junoEntry, moduleFile } from "../data/installation.ts";
 import type { Revision } from "../data/setup.ts";
 import type { SweepFlags } from "../load/load-flags.ts";
 import { tunedSections } from "./node-settings.ts";
-import { revisionOf } from "./read-setup.ts";
+import { revisionOf } from "./revision-of.ts";
 
 /** The first versions that run today's workloads, and that let nodes share a process. */
 const oldestVersions = { "--against": "0.7", "--processes": "0.9" };

@@ -1,22 +1,22 @@
 /** Reads the setup of a measurement: machine, versions and commit. */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { cpus, loadavg, release, totalmem, type } from "node:os";
 import { join } from "node:path";
 import { availableProcessors } from "../../config/available-processors.ts";
 import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
-import { ownRoot, packageRoot } from "../data/installation.ts";
+import { isCheckout, ownRoot, packageRoot } from "../data/installation.ts";
 import { type CoreCounts, type Hardware, placement, type Revision, type Setup } from "../data/setup.ts";
 import { allowedPhysicalCores } from "./cpu-mask.ts";
+import { revisionFile, revisionOf } from "./revision-of.ts";
 
-/** Reads the setup of this machine and checkout, now. */
+/** Reads the setup of this machine and installation, now. */
 export function readSetup(engine: EngineName, seed: number): Setup {
   const hardware = readHardware();
   return {
     ...hardware,
     juno: junoVersion(),
-    ...revisionOf(ownRoot),
+    ...ownRevision(),
     engine,
     seed,
     startedAt: new Date().toISOString(),
@@ -25,22 +25,8 @@ export function readSetup(engine: EngineName, seed: number): Setup {
   };
 }
 
-/** Of any checkout; the commit is `unknown` without git. */
-export function revisionOf(folder: string): Revision {
-  // The package, or a copy of the sources, may be inside the repository of another project.
-  if (!git(folder, "ls-files", "client/client.ts")) return { commit: "unknown", dirty: false };
-  // Benchmarks write into the pages, which does not change what they measure.
-  const changes = git(folder, "status", "--porcelain", "--untracked-files=no", "--", ".", ":!docs", ":!README.md");
-  return { commit: git(folder, "rev-parse", "--short=10", "HEAD") ?? "unknown", dirty: Boolean(changes) };
-}
-
-function git(folder: string, ...args: readonly string[]): string | undefined {
-  try {
-    const stdio: ["ignore", "pipe", "ignore"] = ["ignore", "pipe", "ignore"];
-    return execFileSync("git", args, { cwd: folder, encoding: "utf8", stdio }).trim();
-  } catch {
-    return undefined;
-  }
+function ownRevision(): Revision {
+  return isCheckout ? revisionOf(ownRoot) : JSON.parse(readFileSync(join(ownRoot, revisionFile), "utf8"));
 }
 
 export function readHardware(): Hardware {

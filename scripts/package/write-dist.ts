@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { type Metafile, transform } from "esbuild";
+import { builtRevisionOf, revisionFile } from "../../bench/testbed/revision-of.ts";
 import { browserFiles, bundle, licenceNotices } from "../../gateway/console-bundle.ts";
 import { bundleModules, bundleName, filesIn, threadEntries, withSlashes } from "./bundle-modules.ts";
 import { linesOnly } from "./lines-only.ts";
@@ -40,6 +41,7 @@ export async function writeDist(): Promise<void> {
   writeDeclarations();
   await writeCode();
   for (const name of browserFiles) write(join("dist/browser", name), await bundle(process.cwd(), name));
+  write(join("dist", revisionFile), JSON.stringify(builtRevisionOf(process.cwd(), process.env)));
   // These files are read at run time.
   const assets = ["cluster/ops/dashboards", "cluster/ops/export/juno-README.md", "bench/bounds.json"];
   for (const file of [...filesIn(".", ["hopper", "bench"], /\.hop$/), ...assets])

@@ -7,17 +7,24 @@ const root = join(import.meta.dirname, "../..");
 
 export const canCopyCheckout: boolean = spawnSync("git", ["rev-parse", "HEAD"], { cwd: root }).status === 0;
 
+const git = (cwd: string, ...args: string[]) => execFileSync("git", args, { cwd, encoding: "utf8" }).trim();
+
 /** Makes a repository of today's files, with its packages. Returns its one commit, as benchmarks name it. */
 export function copyCheckout(folder: string): string {
-  const git = (cwd: string, ...args: string[]) => execFileSync("git", args, { cwd, encoding: "utf8" }).trim();
   const files = git(root, "ls-files", "-z", "-co", "--exclude-standard", "--", ".", ":!docs", ":!test/upgrades");
   for (const file of files.split("\0"))
     if (file !== "" && existsSync(join(root, file))) cpSync(join(root, file), join(folder, file));
+  const commit = commitFolder(folder);
+  linkPackages(folder);
+  return commit;
+}
+
+/** Makes the folder a repository with one commit, and returns that commit. */
+export function commitFolder(folder: string): string {
   git(folder, "init", "--quiet");
   git(folder, "add", ".");
   const settings = ["user.name=test", "user.email=test@example.org", "commit.gpgSign=false", "maintenance.auto=false"];
   git(folder, ...settings.flatMap((setting) => ["-c", setting]), "commit", "--quiet", "--no-verify", "-m", "Copy");
-  linkPackages(folder);
   return git(folder, "rev-parse", "--short=10", "HEAD");
 }
 

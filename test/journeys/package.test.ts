@@ -93,6 +93,12 @@ console.log(Object.keys(await import("${name}")).join(), format === Error.prepar
   await t.notThrowsAsync(build({ stdin, bundle: true, platform: "browser", format: "esm", write: false }));
 });
 
+test.serial("records the commit that it was packed from in a benchmark's run file", async (t) => {
+  const args = ["bench", "hopper", "--quick", "--accounts", "10", "--runs", "1", "--json"];
+  const { stdout } = await execute("node", [join(own, "dist/cli/juno.js"), ...args], { cwd: folder, env });
+  t.like(JSON.parse(stdout).setup, { commit: installed.commit, dirty: false });
+});
+
 test.serial("says in one line which Node.js it needs", (t) => {
   t.is(tooOldNode("20.19.0"), "Juno needs Node.js 26 or newer; this is 20.19.0");
   t.is(tooOldNode("25.9.0"), "Juno needs Node.js 26 or newer; this is 25.9.0");

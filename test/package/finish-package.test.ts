@@ -8,7 +8,7 @@ import { temporaryFolder } from "../cluster/temporary-folder.ts";
 
 const execute = promisify(execFile);
 
-test("an install from a git URL has no script and no dead link, and a checkout stays as it is", async (t) => {
+test("an install from a git URL has its commit, no script and no dead link, and a checkout stays as it is", async (t) => {
   const folder = temporaryFolder(t);
   const { prepare, postpack } = JSON.parse(readFileSync("package.json", "utf8")).scripts;
   const page = "[a](../a.ts) [b](../test/b.ts) [c](../dist)";
@@ -19,7 +19,11 @@ test("an install from a git URL has no script and no dead link, and a checkout s
       files: ["dist", "docs"],
       scripts: { prepare, postpack },
     }),
-    "small/scripts/build-package.mjs": "",
+    // An archive of a hosted repository has no .git either.
+    "small/scripts/build-package.mjs": `import { rmSync, writeFileSync } from "node:fs";
+      import { builtRevisionOf } from "${import.meta.resolve("../../bench/testbed/revision-of.ts")}";
+      rmSync(".git", { recursive: true, force: true });
+      writeFileSync("dist/revision.json", JSON.stringify(builtRevisionOf(process.cwd(), process.env)));`,
     "small/docs/page.md": page,
     "small/a.ts": "",
     "small/dist/a.d.ts": "",
@@ -38,6 +42,8 @@ test("an install from a git URL has no script and no dead link, and a checkout s
   const installed = (file: string) => readFileSync(join(user, "node_modules/small", file), "utf8");
   t.is(installed("docs/page.md"), "[a](../dist/a.d.ts) b [c](../dist)");
   t.is(JSON.parse(installed("package.json")).scripts, undefined);
+  const commit = (await run(small, "git rev-parse --short=10 HEAD")).stdout.trim();
+  t.deepEqual(JSON.parse(installed("dist/revision.json")), { commit, dirty: false });
   await run(small, "node scripts/finish-package.mjs");
   t.is((await run(small, "git status --porcelain")).stdout, "");
 });

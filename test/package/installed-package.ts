@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, syml
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { canCopyCheckout, commitFolder } from "../e2e/copy-checkout.ts";
 
 const checkout = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -12,6 +13,8 @@ export type InstalledPackage = {
   readonly folder: string;
   /** The package's own folder in it. */
   readonly own: string;
+  /** Of the checkout that was packed; `unknown` without git. */
+  readonly commit: string;
   readonly remove: () => void;
 };
 
@@ -21,6 +24,7 @@ export function installPackage(): InstalledPackage {
   execFileSync("npm", ["init", "--yes"], { cwd: folder, stdio: "ignore" });
   const copy = join(folder, "checkout");
   copyCheckout(copy);
+  const commit = canCopyCheckout ? commitFolder(copy) : "unknown";
   const run = (command: string, args: readonly string[]) =>
     execFileSync(command, args, { cwd: copy, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
   // Packing builds the package: what is tested is the sources as they are now.
@@ -31,7 +35,7 @@ export function installPackage(): InstalledPackage {
   run("tar", ["-xzf", join(folder, packed), "-C", own, "--strip-components=1"]);
   rmSync(copy, { recursive: true });
   for (const name of dependencies()) linkPackage(folder, name);
-  return { folder, own, remove: () => rmSync(folder, { recursive: true, force: true }) };
+  return { folder, own, commit, remove: () => rmSync(folder, { recursive: true, force: true }) };
 }
 
 /** Packing deletes and writes dist/, while other tests may use it or pack too. So each test packs a copy of its own. */
