@@ -21,6 +21,7 @@ export function copyCheckout(folder: string): string {
 
 /** Makes the folder a repository with one commit, and returns that commit. */
 export function commitFolder(folder: string): string {
+  if (existsSync(join(folder, ".git"))) throw new Error(`assert: ${folder} belongs to no repository yet`);
   git(folder, "init", "--quiet");
   git(folder, "add", ".");
   const settings = ["user.name=test", "user.email=test@example.org", "commit.gpgSign=false", "maintenance.auto=false"];

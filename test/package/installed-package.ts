@@ -42,7 +42,10 @@ export function installPackage(): InstalledPackage {
 function copyCheckout(copy: string): void {
   const { include } = JSON.parse(readFileSync(join(checkout, "tsconfig.json"), "utf8"));
   const sources = [...include.filter((name: string) => name !== "test"), "docs", "examples"];
-  const files = readdirSync(checkout, { withFileTypes: true }).filter((entry) => entry.isFile());
+  // In a worktree, .git is a file. With it, git would take the copy for that worktree, and commit to its branch.
+  const files = readdirSync(checkout, { withFileTypes: true }).filter(
+    (entry) => entry.isFile() && entry.name !== ".git",
+  );
   // The bundler follows links, and refuses code from outside the checkout.
   const bundled = [
     ...dependencies(),
