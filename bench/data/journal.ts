@@ -1,4 +1,4 @@
-/** The circumstances of a run, collected while it measures. Plain data, so that a measuring process can return it. */
+/** The circumstances of a run, collected while it measures. */
 
 import type { Refusals } from "./refusals.ts";
 import type { WithTraits } from "./traits.ts";
@@ -87,17 +87,6 @@ export type Journal = Required<Conditions> & {
 
 export function createJournal(): Journal {
   return { clusters: [], warmUps: [], observations: [], parts: [], errors: [], turns: [], refusals: [], logs: [] };
-}
-
-export function appendJournal(journal: Journal, more: Journal): void {
-  journal.clusters.push(...more.clusters);
-  journal.warmUps.push(...more.warmUps);
-  journal.observations.push(...more.observations);
-  journal.parts.push(...more.parts);
-  journal.errors.push(...more.errors);
-  journal.turns.push(...more.turns);
-  journal.refusals.push(...more.refusals);
-  journal.logs.push(...more.logs);
 }
 
 /** Adds a measurement's refusals to those of the run. Warm-ups are not recorded. */

@@ -3,7 +3,9 @@
  *
  * Rule  findings, tables and pictures decide by traits. A label is made from them, is only shown, and may be reworded
  */
+
 import type { Fault, Via } from "./axes.ts";
+import { titles, validatorSeries } from "./metrics.ts";
 
 export type Traits = {
   /** In a picture of several runs: the label of the run. */
@@ -21,6 +23,8 @@ export type Traits = {
   readonly rate?: number;
   /** One command at a time. */
   readonly isAlone?: true;
+  /** What is measured, in a run that has more than Juno's clusters. */
+  readonly system?: string;
   /** In a workload that has both. */
   readonly kind?: "commands" | "queries";
 
@@ -32,13 +36,24 @@ export type Traits = {
 
   // Of `cores`.
   readonly subject?: "validator" | "cluster";
+  /** The size of a subject that is a cluster. */
+  readonly nodes?: number;
   readonly layout?: string;
   readonly cores?: number;
+  /** Verifying threads, which vary where cores cannot be chosen. */
+  readonly threads?: number;
 
-  // Of `peers`. `inFlight` is only for one client's single commands.
+  // Of `hosts`: the rate of each node's link in each direction (0 is unlimited), and the delay one way.
+  readonly mbit?: number;
+  readonly delayMs?: number;
+
+  // Of `hosts` and `peers`.
   readonly workload?: string;
+
+  // Of `peers`. `inFlight` is only for one client's single commands, and `batch` for its batches.
   readonly clients?: number;
   readonly inFlight?: number;
+  readonly batch?: number;
 };
 
 /** A row, an observation, or the record of a cluster or a warm-up. */
@@ -50,6 +65,37 @@ export type Measurement = WithTraits & { readonly name: string };
 export function variantLabel({ source, fault, swept = {}, checkout }: Traits = {}): string {
   const values = Object.entries(swept).map(([name, value]) => `${name}=${value}`);
   return [source, fault, ...values, checkout && `${checkout} checkout`].filter(Boolean).join(", ");
+}
+
+/** The name of a cluster, a warm-up or a measurement. Limits, warnings and verdicts are given for each name. */
+export function nameOf(traits: Traits = {}): string {
+  const { system, subject, nodes, layout, mbit, delayMs, via, cores, threads, rate } = traits;
+  return [
+    system,
+    subject && (subject === "validator" ? validatorSeries : `${nodes} nodes`),
+    layout,
+    variantLabel(traits),
+    mbit !== undefined && `${mbit === 0 ? "unlimited" : `${mbit} Mbit/s`}, ${delayMs} ms`,
+    ...loadWords(traits),
+    via && titles[via],
+    cores && `cores=${cores}`,
+    threads && `verifying threads=${threads}`,
+    rate && `steady ${rate}/s`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+function loadWords({ workload, clients, inFlight, batch, batching, isAlone }: Traits): (string | 0 | undefined)[] {
+  const title = workload === "money" ? "std/money" : workload;
+  if (isAlone) return [title, "one at a time"];
+  return [
+    title,
+    clients && (clients === 1 ? "one client" : `${clients} clients`),
+    inFlight && `${inFlight} requests in flight`,
+    batch && `batches of ${batch}`,
+    batching && (batching === "client" ? "batched" : "single"),
+  ];
 }
 
 export function isSameVariant(first: WithTraits, second: WithTraits): boolean {

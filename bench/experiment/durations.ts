@@ -16,7 +16,6 @@ export const usualMinutes: Readonly<Record<string, number>> = {
   history: 5,
   hopper: 1,
   micro: 2,
-  peers: 23,
 };
 
 export function durationText(seconds: number): string {

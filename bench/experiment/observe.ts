@@ -6,7 +6,8 @@ import { at } from "../data/at.ts";
 import { type Journal, recordRefusals, type Usage } from "../data/journal.ts";
 import type { Regions } from "../data/regions.ts";
 import type { Figure } from "../data/series.ts";
-import type { Measurement } from "../data/traits.ts";
+import type { Traits } from "../data/traits.ts";
+import { nameOf } from "../data/traits.ts";
 import type { Offer } from "../load/generator.ts";
 import { type FloodFigures, type Generated, measureFlood } from "../load/measure-flood.ts";
 import { isSaturated } from "../load/saturation.ts";
@@ -55,7 +56,7 @@ export type Observed = FloodFigures & {
 export async function observe(
   cluster: Observable,
   offer: Offer,
-  measurement: Measurement,
+  traits: Traits | undefined,
   journal: Journal,
 ): Promise<Observed> {
   const before = await cluster.readings();
@@ -95,7 +96,8 @@ export async function observe(
   const steadyLoad = "rate" in offer && isSaturated(figures, offer, cluster.p99MsMax) ? "saturating" : "sustained";
   recordRefusals(journal, figures);
   journal.observations.push({
-    ...measurement,
+    name: nameOf(traits),
+    traits,
     usage,
     otherPrograms: byHost === undefined ? otherPrograms : Math.max(...Object.values(byHost)),
     ...(byHost && { otherProgramsByHost: byHost }),

@@ -4,7 +4,7 @@ import { StillPending } from "../../client/job.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { createJournal, type Journal } from "../data/journal.ts";
 import type { Regions } from "../data/regions.ts";
-import type { Settings } from "../data/run-file.ts";
+import type { Measured, Settings } from "../data/run-file.ts";
 import type { Row } from "../data/series.ts";
 import { createRandom } from "../load/random.ts";
 import type { RunContext } from "../load/run-context.ts";
@@ -27,6 +27,8 @@ export type Session = RunContext & {
   readonly endBar: () => void;
   /** A list for measured rows. If the benchmark is interrupted, the rows in it are still printed and written. */
   readonly keptRows: (kind?: "rows" | "samples") => Row[];
+  /** The contents of all those lists. */
+  readonly kept: () => Pick<Measured, "rows" | "samples">;
   /** Announces the estimated duration. An incomplete run is saved with these settings. */
   readonly plan: (settings: Settings, seconds: number) => void;
   /** Writes and draws the kept rows as an incomplete run, unless the run has only just begun. */
@@ -44,7 +46,7 @@ export type Session = RunContext & {
   readonly regions?: Regions | undefined;
 };
 
-/** A session that prints and saves nothing, as in a measuring process. */
+/** A session that prints and saves nothing. */
 export function silentSession(signal: AbortSignal, seed: number): Omit<Session, "engine" | "set" | "settings"> {
   const ignore = (): void => undefined;
   return {
@@ -53,6 +55,7 @@ export function silentSession(signal: AbortSignal, seed: number): Omit<Session, 
     bar: () => ignore,
     endBar: ignore,
     keptRows: () => [],
+    kept: () => ({ rows: [], samples: [] }),
     plan: ignore,
     saveSoFar: async () => undefined,
     journal: createJournal(),

@@ -1,7 +1,9 @@
 /** Warms a cluster up by work: V8 compiles a node's hot paths after a number of commands, however long they take. */
 
+import type { WarmUpRecord } from "../data/journal.ts";
 import { labelled } from "../data/series.ts";
 import type { WithTraits } from "../data/traits.ts";
+import { nameOf } from "../data/traits.ts";
 import { batchCommands, type Flood, openMin } from "../load/generator.ts";
 import type { Extent, WarmUp } from "../load/keep-open.ts";
 import { type Generated, measureFlood, type Target, warmUpCommands, warmUpSecondsMax } from "../load/measure-flood.ts";
@@ -9,7 +11,6 @@ import type { Session } from "./session.ts";
 
 /** `floods` are the loads that will be measured. */
 export type WarmUpPlan = WithTraits & {
-  readonly name: string;
   readonly floods: readonly Flood[];
   readonly extent: WarmUp;
   /** Nodes of one process run the same compiled code, so each command counts for all of them. */
@@ -40,12 +41,12 @@ export function isWarm(commands: number, costs: readonly number[], needed: numbe
   return sum(costs.slice(-windowRounds)) >= (1 - fallMax) * sum(costs.slice(-2 * windowRounds, -windowRounds));
 }
 
-/** Records the result in the session's journal. */
 export async function warmUp(
   target: Target | Generated,
-  { name, traits, floods, extent, processNodes = 1, sharedCounts = [] }: WarmUpPlan,
+  { traits, floods, extent, processNodes = 1, sharedCounts = [] }: WarmUpPlan,
   session: Session,
-): Promise<void> {
+): Promise<WarmUpRecord> {
+  const name = nameOf(traits);
   const startedAt = performance.now();
   const seconds = (): number => Math.round((performance.now() - startedAt) / 1000);
   const needed = Math.ceil(warmUpCommands / processNodes);
@@ -72,8 +73,7 @@ export async function warmUp(
       await sendRound([flood], count && extent.seconds ? { count, seconds: sharedTimesMax * extent.seconds } : extent);
       sharedCounts[place] ??= commands - before;
     }
-    session.journal.warmUps.push({ name, traits, commands, seconds: seconds(), isWarm: commands >= needed });
-    return;
+    return { name, traits, commands, seconds: seconds(), isWarm: commands >= needed };
   }
   const bar = session.bar("commands of the warm-up", needed);
   const costs: number[] = [];
@@ -90,9 +90,9 @@ export async function warmUp(
   }
   session.endBar();
   const record = { name, traits, commands, seconds: seconds(), isWarm: isWarm(commands, costs, needed) };
-  session.journal.warmUps.push(record);
   const result = record.isWarm ? "warm" : "still not warm";
   session.say(`${labelled(name, result)} after ${commands.toLocaleString("en")} commands in ${record.seconds} s`);
+  return record;
 }
 
 export function perMessage({ batched, batch = batchCommands }: Flood): number {

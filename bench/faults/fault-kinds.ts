@@ -1,7 +1,4 @@
-/** The faults that `--fault` names. */
-import { Stop } from "../../cli/stop.ts";
 import type { Fault } from "../data/axes.ts";
-import type { WorkloadFlags } from "../load/load-flags.ts";
 import { canSuspend } from "../testbed/machine.ts";
 import type { FaultKind } from "./fault.ts";
 import { censor, equivocate, forge } from "./leader-lies.ts";
@@ -45,18 +42,6 @@ export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
 
 export function isPossibleHere(fault: Fault): boolean {
   return canSuspend || !faultKinds[fault].suspends;
-}
-
-/** Throws if one of the faults does not fit the workload, or if this system cannot cause it. */
-export function requirePossible(faults: readonly Fault[], { workload, application }: WorkloadFlags = {}): void {
-  if (workload === "balances")
-    throw new Stop("queries pass neither the leader nor the log; a fault needs a workload that has commands");
-  const unfit = faults.find((fault) => faultKinds[fault].needsDemo);
-  if (application !== undefined && unfit !== undefined)
-    throw new Stop(`${unfit} sends commands of the demo, which an application does not know; leave it out of --fault`);
-  const fault = faults.find((fault) => !isPossibleHere(fault));
-  if (fault !== undefined)
-    throw new Stop(`${fault} suspends a process, which needs Linux or macOS; leave it out of --fault, or use WSL`);
 }
 
 export function isAudited(fault: Fault): boolean {

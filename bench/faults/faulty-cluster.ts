@@ -4,17 +4,21 @@
  *     await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload }, session);
  *     const { begin, audit } = await faulty.prepareRun();
  *     const fault = await begin();
- *     const { commands } = await measureFlood(faulty.cluster, flood);
+ *     const { commands } = await measureFlood(faulty, flood);
  *     await audit(commands, await fault.end());
  */
-import { Stop } from "../../cli/stop.ts";
+
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { at } from "../data/at.ts";
+import type { Fault } from "../data/axes.ts";
 import { moduleFile } from "../data/installation.ts";
 import { victimMetric } from "../data/metrics.ts";
 import type { Figure } from "../data/series.ts";
 import type { Session } from "../experiment/session.ts";
-import { startVariant, type Use, type Variant, type VariantCluster } from "../experiment/sweep.ts";
+import type { Use, VariantCluster } from "../experiment/start-variant.ts";
+import { startVariant } from "../experiment/start-variant.ts";
+import { type Variant, withMoreTraits } from "../experiment/sweep.ts";
+import type { ClusterSource } from "../experiment/treatment.ts";
 import { longestWaitMs } from "../load/open-loop.ts";
 import { timeText } from "../report/story-words.ts";
 import { type CallThread, startCalledThread } from "../testbed/called-thread.ts";
@@ -24,6 +28,7 @@ import { watchOtherPrograms } from "../testbed/machine.ts";
 import { auditLogs, untilAgreed } from "./audit-logs.ts";
 import { checkGrowth, readBalance } from "./demo-balance.ts";
 import { type FaultKind, type FaultReport, momentMetrics, programMetric, type Scene, type Stage } from "./fault.ts";
+import { faultKinds } from "./fault-kinds.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
 import { withCause } from "./with-cause.ts";
 
@@ -37,8 +42,9 @@ export type BegunFault = {
   readonly end: () => Promise<EndedFault>;
 };
 
-export type FaultyCluster = AsyncDisposable & {
-  readonly cluster: VariantCluster;
+/** It has no last audit, since each fault ends with its own. */
+export type FaultyCluster = Omit<VariantCluster, "finish"> & {
+  readonly kind: FaultKind;
   /** The load goes on for at most so long until the fault is settled. It grows with the cluster's timeouts. */
   readonly settleMsMax: number;
   /** To be called after the warm-up, while no command is in flight. */
@@ -51,13 +57,11 @@ export type FaultRun = {
   readonly audit: (answered: number, ended: EndedFault) => Promise<void>;
 };
 
-export function requireTolerance(nodes: number): void {
-  if (nodes < 4) throw new Stop("a cluster of fewer than 4 nodes tolerates no faulty node; use --nodes 4 or more");
-}
-
-export function requireWholeLog({ settings }: Pick<Session, "settings">): void {
-  if (settings.has("log.keepEntries"))
-    throw new Stop("the audit after a fault needs the whole log; leave out log.keepEntries");
+/** The part of a treatment that gives it a new cluster for each run, which then suffers the fault. */
+export function faultyCluster(fault: Fault, of: Variant, use: Use, session: Session): ClusterSource<FaultyCluster> {
+  const variant = withMoreTraits(of, { fault });
+  const start = (): Promise<FaultyCluster> => startFaultyCluster(faultKinds[fault], variant, use, session);
+  return { variant, workload: use.workload, lifetime: "one run", start };
 }
 
 export async function startFaultyCluster(
@@ -103,7 +107,8 @@ export async function startFaultyCluster(
   };
   const kept = starting.move();
   const settleMsMax = unscaledSettleMsMax * Math.max(1, record.timeoutScale);
-  return { cluster, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const { finish: _, ...unfinished } = cluster;
+  return { ...unfinished, kind, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Promise<BegunFault> {

@@ -94,13 +94,11 @@ const quick = { keys: 8, accounts: 1000 };
 const demoAccounts = 2;
 export const payloadFile: string = moduleFile("bench/load/payload-workload");
 
-/** The standard load unless flags say otherwise; throws if they contradict each other. */
+/** The standard load unless flags say otherwise; throws if its file is missing, or if it has too few accounts. */
 export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & { readonly quick: boolean }): Workload {
   const { workload: name = flags.payload === undefined ? "money" : "payload" } = flags;
   const base = flags.quick ? quick : standard;
   const { application } = flags;
-  if (application !== undefined && !name.includes("."))
-    throw new Stop("an application has commands of its own; give them with --workload FILE.mjs");
   if (!workloadNames.some((known) => known === name)) {
     const file = name === "payload" ? payloadFile : resolve(name);
     if (!existsSync(file)) throw new Stop(`${file}: no such file; correct --workload`);
@@ -112,12 +110,7 @@ export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & 
       accounts: flags.accounts ?? base.accounts,
     };
   }
-  if (flags.payload !== undefined)
-    throw new Stop(`the commands of ${name} have a fixed size; leave out --workload or --payload`);
-  if (name === "demo") {
-    if (flags.accounts !== undefined) throw new Stop("the demo has two accounts; leave out --accounts");
-    return { name, keys: flags.keys ?? 1, accounts: demoAccounts };
-  }
+  if (name === "demo") return demoOf(flags.keys ?? 1);
   const { accounts = Math.max(base.accounts, flags.keys ?? 0), keys = Math.min(base.keys, accounts) } = flags;
   if (accounts < keys) throw new Stop(`each key needs an account; use --accounts ${keys} or more`);
   return { name, keys, accounts };

@@ -28,6 +28,7 @@ import type { ClusterRecord, Journal } from "../data/journal.ts";
 import { mustHave } from "../data/must-have.ts";
 import { labelled } from "../data/series.ts";
 import type { WithTraits } from "../data/traits.ts";
+import { nameOf } from "../data/traits.ts";
 import type { Target } from "../load/measure-flood.ts";
 import { ownerOf } from "../load/money-accounts.ts";
 import type { RunContext } from "../load/run-context.ts";
@@ -40,9 +41,8 @@ import { endedTerms } from "./watch-nodes.ts";
 export type Host = { readonly address: string; readonly enter: readonly string[]; readonly machine?: Machine };
 
 export type BenchClusterOptions = WithTraits & {
-  /** Gets the cluster's layout, its changes of the leader, and its nodes' logs, under `name`. */
+  /** Gets the cluster's layout, its changes of the leader, and its nodes' logs. */
   readonly journal?: Journal | undefined;
-  readonly name?: string;
   readonly nodes: number;
   /** The last so many nodes never start. */
   readonly down?: number;
@@ -135,7 +135,7 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
     first = await cluster.statuses();
   }
   const record: ClusterRecord = {
-    name: options.name ?? "",
+    name: nameOf(options.traits),
     traits: options.traits,
     layouts: [...new Set(first.map((status) => status.layout ?? "unknown"))].sort(),
     timeoutScale: mustHave(readClientConfig(at(layout.clients, 0).config, {}, {})).client.timeoutScale ?? 1,
@@ -336,7 +336,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
     const logs = firsts.map((id) => ({ ...at(nodes, id), title: groupName(namesOf(id)) }));
     for (const { name, title, machine } of [...logs, { name: "gateway", title: "gateway", machine: here }]) {
       const text = await machine.log(name).catch(() => undefined);
-      if (text !== undefined) options.journal?.logs.push({ name: labelled(options.name ?? "", title), text });
+      if (text !== undefined) options.journal?.logs.push({ name: labelled(nameOf(options.traits), title), text });
     }
   };
   for (const id of firsts) start(id);

@@ -24,8 +24,6 @@ export function sharedWorkloadOf(
   }: { readonly hosts?: { readonly generators: number } | undefined; readonly regions?: Regions | undefined },
   processors: number = usableProcessors(),
 ): Workload {
-  if (hosts !== undefined && flags.generators !== undefined)
-    throw new Stop("the hosts file lists the generators; leave out --generators");
   if (regions !== undefined) {
     // The demo's one client could be in only one region.
     const { length } = regions.names;

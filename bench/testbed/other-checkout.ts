@@ -40,16 +40,9 @@ function requireCheckout(checkout: string): void {
 /** Undefined without `--against`. Throws unless that checkout can run the nodes of this sweep. */
 export function otherRevisionOf({
   against,
-  hosts,
   processes,
-  otherClient,
-  generators = 1,
-}: Pick<SweepFlags, "against" | "generators" | "otherClient" | "hosts" | "processes">): Revision | undefined {
-  if (otherClient && against === undefined) throw new Stop("--other-client needs --against CHECKOUT");
+}: Pick<SweepFlags, "against" | "processes">): Revision | undefined {
   if (against === undefined) return undefined;
-  if (hosts !== undefined) throw new Stop("hosts get only this checkout's code; leave out --against or --hosts");
-  if (otherClient && generators > 1)
-    throw new Stop("further generators load only this checkout's client; leave out --generators or --other-client");
   const checkout = resolve(against);
   requireCheckout(checkout);
   // Unlike --version, a verb's help loads the packages.

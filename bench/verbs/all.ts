@@ -7,9 +7,9 @@ import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { type PartName, publishedParts } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
 import type { CommonFlags } from "../experiment/session.ts";
-import { flawOfSharedRun } from "../experiment/shared-processes.ts";
 import { isPossibleHere } from "../faults/fault-kinds.ts";
 import { floodSeconds } from "../load/measure-flood.ts";
+import type { Report } from "../report/report.ts";
 import { readNodeSettings } from "../testbed/node-settings.ts";
 import { againstBenchmark, comparisonFlags } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
@@ -18,11 +18,14 @@ import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
-import { hostSizesBenchmark, hostsBenchmark } from "./hosts.ts";
+import { runHosts } from "./hosts/run-hosts.ts";
+import type { HostsFlags } from "./hosts.ts";
+import { hostSizesReport, hostsReport } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
+import { allowsSharedProcesses } from "./refused-flags.ts";
 import { type Benchmark, outFolder, runBenchmark } from "./run-benchmark.ts";
 import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./throughput.ts";
 
@@ -46,7 +49,7 @@ export function defaultParts(against: string | undefined): readonly PartName[] {
 /** False if the settings need a process for each node. */
 export function mayShareProcesses(set: readonly string[], env: Context["process"]["env"]): boolean {
   try {
-    return flawOfSharedRun({}, readNodeSettings(set, env)) === undefined;
+    return allowsSharedProcesses({}, readNodeSettings(set, env));
   } catch {
     // Each part reports a wrong setting itself.
     return false;
@@ -87,6 +90,9 @@ function partsOf(
   maySkip: boolean,
 ): Record<PartName, () => Promise<boolean>> {
   /** `sizes` replace the benchmark's defaults, except in the quick form. */
+  const sized = <Flags extends CommonFlags>(flags: Flags, sizes: Partial<Flags>): Flags =>
+    // The parser gives a flag that was left out the value undefined.
+    common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs };
   const part =
     <Flags extends CommonFlags>(
       benchmark: Benchmark<Flags>,
@@ -94,12 +100,11 @@ function partsOf(
       sizes: Partial<NoInfer<Flags>> = {},
     ) =>
     () =>
-      // The parser gives a flag that was left out the value undefined.
-      runBenchmark(
-        context,
-        { ...benchmark, maySkip },
-        common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs },
-      );
+      runBenchmark(context, { ...benchmark, maySkip }, sized(flags, sizes));
+  const hostsPart =
+    ({ name }: Report, flags: HostsFlags, sizes: Partial<HostsFlags>) =>
+    () =>
+      runHosts(context, { name, maySkip, flags: sized(flags, sizes) });
   const onFour = { ...common, nodes: 4 };
   // The demo warms a cluster up in a third of the time. `peers` measures std/money.
   const demo = { ...common, workload: "demo" };
@@ -116,9 +121,9 @@ function partsOf(
     peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against: against === undefined ? async () => true : part(againstBenchmark, comparisonFlags(onFour, against)),
-    hosts: part(hostsBenchmark, { ...demo, nodes: [4] }, { seconds, runs }),
-    "host-sizes": part(
-      hostSizesBenchmark,
+    hosts: hostsPart(hostsReport, { ...demo, nodes: [4] }, { seconds, runs }),
+    "host-sizes": hostsPart(
+      hostSizesReport,
       // With shorter timeouts, the copies of late commands take much of each link.
       { ...demo, nodes: [4, 7, 10, 16], set: setting("consensus.timeoutScale", "4") },
       { seconds: floodSeconds, runs, warmUp: 12 },
@@ -155,7 +160,7 @@ function partsOf(
     ),
     recovery: part(
       recoveryBenchmark,
-      { ...onFour, rate: 500, fault: (["kill", "freeze"] as const).filter(isPossibleHere) },
+      { ...common, rate: 500, fault: (["kill", "freeze"] as const).filter(isPossibleHere) },
       { runs },
     ),
     faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),

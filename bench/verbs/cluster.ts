@@ -11,31 +11,31 @@ import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { readClientIdentity } from "../../config/identity.ts";
 import { plural } from "../../wire/plural.ts";
 import { at } from "../data/at.ts";
+import { recordRefusals } from "../data/journal.ts";
 import { mustHave } from "../data/must-have.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import { ofMetric } from "../data/series.ts";
-import { floodSecondsOf, startSecondsOf } from "../experiment/durations.ts";
-import {
-  commandsSent,
-  measureFromOutside,
-  type OutsideSizes,
-  outsideFloods,
-} from "../experiment/measure-from-outside.ts";
+import { floodSecondsOf } from "../experiment/durations.ts";
+import { floodsOfRun, sendingTraits } from "../experiment/flood-treatment.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import { checkUse } from "../experiment/sweep.ts";
+import type { Subject, Treatment } from "../experiment/treatment.ts";
+import { generatorOf } from "../load/generator.ts";
 import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
-import { floodSeconds, generatorNotes } from "../load/measure-flood.ts";
+import { floodSeconds, generatorNotes, measureFlood } from "../load/measure-flood.ts";
 import { ownerOf } from "../load/money-accounts.ts";
 import { p99MsMaxIn } from "../load/saturation.ts";
 import { preparationOf, type Sender, settingsOf, startDriver, type Workload, workloadOf } from "../load/workloads.ts";
 import { barPanel, type Picture, picture } from "../report/charts.ts";
 import { figureLines } from "../report/result-table.ts";
 import { workloadTitle } from "../report/titles.ts";
-import { requireOpenFiles } from "../testbed/bench-cluster.ts";
 import { readNodeSettings } from "../testbed/node-settings.ts";
 import { boundNotes } from "./latency/rate-bounds.ts";
 import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
 import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
+import type { OutsideSizes } from "./outside-floods.ts";
+import { commandsSent, outsideFigures, outsideFloods, sendingNames } from "./outside-floods.ts";
+import { requireCompatible } from "./refused-flags.ts";
 import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type ClusterFlags = Omit<CommonFlags, "set"> &
@@ -78,6 +78,7 @@ export async function cluster(context: Context, flags: ClusterFlags, paths: read
     const [setting] = readNodeSettings([], context.process.env).keys();
     if (setting !== undefined)
       throw new Error(`the environment sets ${setting}, but running nodes keep their settings; unset it`);
+    requireCompatible(clusterReport.name, flags, new Map());
     plan = planOf(flags, paths);
   } catch (error) {
     return fail(context, exitCodes.usage, `cluster: ${error instanceof Error ? error.message : String(error)}`);
@@ -92,8 +93,6 @@ export async function cluster(context: Context, flags: ClusterFlags, paths: read
 }
 
 function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
-  if (flags.application !== undefined)
-    throw new Error("a running cluster has its application; leave out --application");
   const given = paths.flatMap(configsAt);
   const configs = given.map((file) => mustHave(readClientConfig(file, {}, {})));
   if (given.length === 0)
@@ -113,8 +112,6 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     commands = seconds === undefined ? base.commands : undefined,
   } = flags;
   const warmUpSeconds = flags.warmUp ?? (commands === undefined ? Math.min(seconds ?? 0, floodSeconds) : undefined);
-  if (rates !== undefined && (flags.commands ?? open ?? batch ?? flags.warmUp) !== undefined)
-    throw new Error("--rates sends single commands for a time; leave out --commands, --open, --batch and --warm-up");
   const first = at(configs, 0);
   const names = configs.map(({ client }) => client.genesis);
   const founded = [...new Set(names)].map((file) => mustHave(readClientIdentity(at(configs, names.indexOf(file)))));
@@ -169,40 +166,46 @@ function announcement({ name, urls, workload, sizes, steady }: Plan): string {
   ].join("\n");
 }
 
-async function measurePlan(
-  { files, name, urls, workload, sizes, steady, p99MsMax }: Plan,
-  session: Session,
-): Promise<Measured> {
-  await checkUse({ workload });
-  const size = { nodes: urls.length, workload };
-  requireOpenFiles({ ...size, clients: files.length });
-  const settings = { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) };
-  const runSeconds = steady
-    ? steady.rates.length * (steady.seconds + warmUpSeconds)
-    : floodSecondsOf(size, Object.values(outsideFloods(sizes)));
-  session.plan(settings, startSecondsOf(size) + (sizes.warmUpSeconds ?? 0) + sizes.runs * runSeconds);
-  await using opened = new AsyncDisposableStack();
-  const senders: Sender[] = [];
-  for (const file of files) {
-    session.signal.throwIfAborted();
-    const client = opened.use(mustHave(await openClientOf(file, {})).client);
-    const publicKey = client.publicKey();
-    senders.push({ client, owner: ownerOf(publicKey) });
-  }
-  const signal = AbortSignal.any([session.signal, AbortSignal.timeout(answerWithinMs)]);
-  await at(senders, 0)
-    .client.query("demo/juno\n0", { signal })
-    .catch(() => {
-      throw new Error(`no answer within ${answerWithinMs / 1000} s from ${urls.join(", ")}; start the cluster first`);
-    });
-  const driver = await startDriver(senders, workload, session);
-  const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
-  const target = { driver, signal: session.signal, cpuMs: async () => 0 };
+async function measurePlan(plan: Plan, session: Session): Promise<Measured> {
+  const { name, urls, workload, sizes, steady, p99MsMax } = plan;
+  const rows = session.keptRows();
+  const samples = session.keptRows("samples");
+  const variant = { nodes: urls.length, set: [] };
+  const floods = outsideFloods(sizes);
   const tried: number[] = [];
-  if (steady)
-    for (let run = 1; run <= steady.runs; run++)
-      await measureWay({ via: "library", target, p99MsMax }, { ...steady, run, tried }, { rows, samples }, session);
-  else await measureFromOutside(driver, sizes, session, (run) => session.say(`run ${run} of ${sizes.runs}`), rows);
+  const measure = async (target: Subject, run: number): Promise<void> => {
+    if (steady)
+      return measureWay({ via: "library", target, p99MsMax }, { ...steady, run, tried }, { rows, samples }, session);
+    for (const { sending, flood } of floodsOfRun(floods, run, session.random)) {
+      const tally = await measureFlood(target, flood);
+      recordRefusals(session.journal, tally);
+      const same = {
+        series: workload.name,
+        traits: sendingTraits[sending],
+        xName: "sending",
+        x: sendingNames[sending],
+        run,
+      };
+      for (const [metric, unit, value] of outsideFigures(tally)) rows.push({ ...same, metric, unit, value });
+    }
+    session.say(`run ${run} of ${sizes.runs}`);
+  };
+  // The user has agreed to the commands of this warm-up, and to no more.
+  const warmUp = { count: sizes.warmUp, seconds: sizes.warmUpSeconds };
+  const treatment: Treatment<Subject> = {
+    variant,
+    workload,
+    lifetime: "external",
+    start: () => connect(plan, session),
+    floods: steady === undefined && (warmUp.count || warmUp.seconds) ? [{ batched: false, open: sizes.open }] : [],
+    mayBeWarm: true,
+    turnSeconds: steady
+      ? steady.rates.length * (steady.seconds + warmUpSeconds)
+      : floodSecondsOf({ ...variant, workload }, Object.values(floods)),
+    measure,
+  };
+  const settings = { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) };
+  const measured = await runExperiment({ settings, treatments: [treatment], runs: sizes.runs, warmUp }, session);
   const notes = [
     "processor, cores and version are those of the clients' machine.",
     "the warm-up is short, since its commands stay in the ledger: nodes that have just started are still cold.",
@@ -211,12 +214,31 @@ async function measurePlan(
       : []),
     ...generatorNotes(rows),
   ];
+  return { ...measured, notes };
+}
+
+/** Connects the clients, and prepares the ledger. */
+async function connect({ files, urls, workload }: Plan, session: Session): Promise<Subject> {
+  await using opened = new AsyncDisposableStack();
+  const senders: Sender[] = [];
+  for (const file of files) {
+    session.signal.throwIfAborted();
+    const client = opened.use(mustHave(await openClientOf(file, {})).client);
+    senders.push({ client, owner: ownerOf(client.publicKey()) });
+  }
+  const signal = AbortSignal.any([session.signal, AbortSignal.timeout(answerWithinMs)]);
+  await at(senders, 0)
+    .client.query("demo/juno\n0", { signal })
+    .catch(() => {
+      throw new Error(`no answer within ${answerWithinMs / 1000} s from ${urls.join(", ")}; start the cluster first`);
+    });
+  const driver = await startDriver(senders, workload, session);
+  const kept = opened.move();
   return {
-    settings,
-    rows,
-    samples,
-    errors: [],
-    notes,
+    generators: [generatorOf(driver, session.signal)],
+    signal: session.signal,
+    cpuMs: async () => 0,
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
 

@@ -9,8 +9,9 @@ import { availableProcessors } from "../../config/available-processors.ts";
 import { juno } from "../../config/juno-command.ts";
 import type { Measured, Settings } from "../data/run-file.ts";
 import { type Row, summarize } from "../data/series.ts";
+import { readRoom } from "../experiment/room.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import { readRoom, takeTurns } from "../experiment/take-turns.ts";
 import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { settingsOf } from "../load/workloads.ts";
 import { workloadTitle } from "../report/titles.ts";
@@ -18,7 +19,6 @@ import { physicalCoresOf, usableProcessors } from "../testbed/cpu-mask.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
 import { threadsObstacle } from "../testbed/thread-times.ts";
 import type { CoresFigure } from "./cores/cores-part.ts";
-import { type Plan, validatorWorkload, xNameOf } from "./cores/entrants.ts";
 import { clusterInFlight } from "./cores/equal-work.ts";
 import {
   type AddRates,
@@ -33,6 +33,7 @@ import {
 import { pictures } from "./cores/pictures.ts";
 import { planOf, scheduleOf } from "./cores/plan.ts";
 import { measurePool } from "./cores/pool.ts";
+import { type Plan, validatorWorkload, xNameOf } from "./cores/treatments.ts";
 import { type CoresPart, coresPartNames, shortCoresFlags } from "./routes/flags.ts";
 import type { Benchmark } from "./run-benchmark.ts";
 
@@ -89,13 +90,12 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   for (const remark of remarks) session.say(`cores: ${remark}`);
   const rates = session.keptRows();
   const results = { rows: session.keptRows(), notes: [], addRates: rateRecorder(rates, plan, session) };
-  const { turns, parts, seconds } = scheduleOf(plan, results, session);
+  const { experiment, parts } = scheduleOf(plan, results, session);
   if (parts.length === 0)
     throw new Stop("these parts do not apply to this workload, layout or system; leave out --only");
-  session.plan(settings, seconds);
   if (flags.only === undefined && !flags.quick)
     session.say(`For a run of five minutes: ${juno} bench cores ${shortCoresFlags}`);
-  await takeTurns(turns, session);
+  await runExperiment({ ...experiment, settings }, session);
   if (parts.includes("pool")) await measurePool(plan, results.addRates, session);
   const feeder = usable.ok && Math.max(...plan.nodeCounts) < cores ? "runs on other cores" : "shares its cores";
   const notes = {

@@ -1,10 +1,11 @@
 /** `juno bench first`: floods and latency of the demo on one cluster, in two minutes. */
 
 import type { Measured, RunFile } from "../data/run-file.ts";
-import { floodEntrant } from "../experiment/flood-entrant.ts";
+import type { Sending } from "../experiment/flood-treatment.ts";
+import { floodTreatment } from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import { estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
 import { extentsOf } from "../load/measure-flood.ts";
 import { demoOf } from "../load/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
@@ -19,6 +20,9 @@ export type FirstFlags = CommonFlags & {
 const full = { commands: 5000, runs: 5, alone: 200 };
 const quick = { commands: 1000, runs: 2, alone: 50 };
 
+/** The words of the original Juno's client. */
+const sendingWords = { batched: "batch", single: "many", alone: "one at a time" } as const;
+
 export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", headline: /./, measure, pictures };
 
 async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
@@ -28,32 +32,26 @@ async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
   const runs = flags.runs ?? base.runs;
   const alone = Math.min(base.alone, commands);
   const rows = session.keptRows();
-  const record = (figures: Observed, sending: string, run: number): void => {
+  const record = (figures: Observed, sending: Sending, run: number): void => {
     const row = (metric: string, unit: string, value: number) =>
       rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
-    if (sending === "one at a time") {
+    if (sending === "alone") {
       row("one command at a time, p50", "ms", figures.p50Ms);
       row("one command at a time, p99", "ms", figures.p99Ms);
-    } else row(`${sending} test:${commands}`, "commands/s", figures.commandsPerSecond);
-    row(`CPU of all nodes, ${sending}`, "µs/command", figures.cpuUsPerCommand);
+    } else row(`${sendingWords[sending]} test:${commands}`, "commands/s", figures.commandsPerSecond);
+    row(`CPU of all nodes, ${sendingWords[sending]}`, "µs/command", figures.cpuUsPerCommand);
   };
   const floods = {
-    batch: { batched: true, count: commands },
-    many: { batched: false, count: commands },
-    "one at a time": { batched: false, open: 1, count: alone },
+    batched: { batched: true, count: commands },
+    single: { batched: false, count: commands },
+    alone: { batched: false, open: 1, count: alone },
   };
-  const variant = { label: "", nodes, set: session.set };
-  const entrant = floodEntrant(
-    { name: "", variant, use: { ...flags, workload: demoOf(1) }, runs, floods, record },
-    session,
-  );
+  const use = { ...flags, workload: demoOf(1) };
+  const treatment = floodTreatment({ variant: { nodes, set: session.set }, use, runs, floods, record }, session);
   const extents = extentsOf({ ...flags, commands });
   const settings = { nodes, ...extents.settings, runs, alone };
-  const turns = { entrants: [entrant], runs, warmUp: extents.warmUp };
-  session.plan(settings, estimatedSeconds(turns, session));
-  await takeTurns(turns, session);
-  rows.sort((a, b) => order(a.metric) - order(b.metric));
-  return { settings, rows, samples: [], errors: [], notes: [] };
+  const measured = await runExperiment({ settings, treatments: [treatment], runs, warmUp: extents.warmUp }, session);
+  return { ...measured, rows: rows.toSorted((a, b) => order(a.metric) - order(b.metric)) };
 }
 
 const metricsInOrder = [

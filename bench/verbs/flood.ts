@@ -1,19 +1,19 @@
 /** `juno bench flood`: batch sizes, queues and memory of the nodes during a flood. */
 
-import { Stop } from "../../cli/stop.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Fault } from "../data/axes.ts";
 import { refusalFigures, refusalMetrics } from "../data/refusals.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
 import type { Figure } from "../data/series.ts";
 import { labelled, ofMetric, type Row } from "../data/series.ts";
-import { type Traits, variantTitle } from "../data/traits.ts";
+import { type Traits, variantLabel, variantTitle } from "../data/traits.ts";
 import { lengthFigures } from "../experiment/figures.ts";
-import { floodEntrant, inFlightSetting } from "../experiment/flood-entrant.ts";
+import type { Sending } from "../experiment/flood-treatment.ts";
+import { floodTreatment, inFlightSetting } from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
 import { runsOf, sweepSettings, variantsOf } from "../experiment/sweep.ts";
-import { estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
 import type { Answered } from "../load/generator.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { busyMetric, extentsOf } from "../load/measure-flood.ts";
@@ -56,11 +56,6 @@ export const floodBenchmark: Benchmark<FloodFlags> = {
 export const faultsBenchmark: Benchmark<FloodFlags> = { ...floodBenchmark, name: "faults" };
 
 async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
-  for (const flag of ["fault", "hosts", "application"] as const)
-    if (flags.quietClient && flags[flag] !== undefined)
-      throw new Stop(
-        `the quiet client needs a healthy cluster with contracts on this machine; leave out --quiet-client or --${flag}`,
-      );
   if (flags.fault !== undefined) return floodUnderFaults(flags, flags.fault, session);
   const { every } = flags;
   const runs = runsOf(flags);
@@ -71,11 +66,12 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
     extentsOf(flags),
     variantsOf(flags, session),
   ];
-  const entrants = variants.map((variant) => {
-    const { label, traits, open, batch } = variant;
+  const treatments = variants.map((variant) => {
+    const { traits, open, batch } = variant;
+    const label = variantLabel(traits);
     const row = (run: number, metric: string, unit: string, value: number) =>
       rows.push({ series: label, traits, xName: "", x: "", run, metric, unit, value });
-    const record = (figures: Observed, _: string, run: number, waits: readonly Figure[]): void => {
+    const record = (figures: Observed, _: Sending, run: number, waits: readonly Figure[]): void => {
       row(run, "throughput", "commands/s", figures.commandsPerSecond);
       row(run, "latency p50", "ms", figures.p50Ms);
       row(run, "latency p99", "ms", figures.p99Ms);
@@ -87,27 +83,26 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
     };
     const recordSamples = (seen: readonly Sample[], run: number): void => {
       const shifted = seen.map((sample) => ({ ...sample, atMs: sample.atMs - (seen[0]?.atMs ?? 0) }));
-      for (const one of sampleRows(shifted, run)) samples.push({ ...one, series: labelled(label, one.series) });
+      for (const one of sampleRows(shifted, run))
+        samples.push({ ...one, series: labelled(label, one.series), traits: { ...traits, ...one.traits } });
       for (const [metric, unit, value] of totals(shifted)) row(run, metric, unit, value);
     };
-    const floods = { "": { batched, open, batch, ...extents.measured } };
-    const watch = { everyMs: every, record: recordSamples };
-    return floodEntrant({ name: label, variant, use: { ...flags, workload }, runs, floods, record, watch }, session);
+    const floods = { [batched ? "batched" : "single"]: { batched, open, batch, ...extents.measured } };
+    const sampling = { everyMs: every, record: recordSamples };
+    return floodTreatment({ variant, use: { ...flags, workload }, runs, floods, record, sampling }, session);
   });
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags, variants),
-    ...inFlightSetting(entrants),
+    ...inFlightSetting(treatments),
     ...extents.settings,
     runs,
     batched,
     every,
     ...(flags.quietClient && { quietClient: true }),
   };
-  const turns = { entrants, runs, warmUp: extents.warmUp };
-  session.plan(settings, estimatedSeconds(turns, session));
-  await takeTurns(turns, session);
-  return { settings, rows, samples, errors: [], notes: ["a batch is what the leader appends and sends at once."] };
+  const measured = await runExperiment({ settings, treatments, runs, warmUp: extents.warmUp }, session);
+  return { ...measured, notes: ["a batch is what the leader appends and sends at once."] };
 }
 
 /** The samples as rows: the clients' answers, queue depths of the fullest node, memory, and the leader's batches and syncs. */

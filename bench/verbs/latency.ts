@@ -4,7 +4,6 @@
  * command was due (see open-loop.ts).
  */
 
-import { Stop } from "../../cli/stop.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
 import { at } from "../data/at.ts";
 import { type Via, viaNames } from "../data/axes.ts";
@@ -13,13 +12,16 @@ import { seriesName, stageMetric, stageNames, titles, unansweredMetric } from ".
 import { refusalFigures } from "../data/refusals.ts";
 import type { Measured } from "../data/run-file.ts";
 import { labelled, type Row } from "../data/series.ts";
-import { type Traits, variantLabel } from "../data/traits.ts";
+import { nameOf, type Traits, variantLabel } from "../data/traits.ts";
 import { comparedOf } from "../experiment/figures.ts";
 import { type Observed, observe } from "../experiment/observe.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
 import { stagesOf } from "../experiment/stages.ts";
-import { p99MsMaxOf, runsOf, sweepSettings, type Use, type Variant, variantsOf } from "../experiment/sweep.ts";
-import { type Entrant, estimatedSeconds, takeTurns } from "../experiment/take-turns.ts";
+import type { Use, VariantCluster } from "../experiment/start-variant.ts";
+import { healthyCluster } from "../experiment/start-variant.ts";
+import { p99MsMaxOf, runsOf, sweepSettings, type Variant, variantsOf, withMoreTraits } from "../experiment/sweep.ts";
+import type { Treatment } from "../experiment/treatment.ts";
 import { drainSeconds, generatorOf, openMin, type Steady } from "../load/generator.ts";
 import { percentileCurve, percentileMs, reportedPercentiles } from "../load/hdr.ts";
 import type { SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
@@ -129,23 +131,17 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     flags.via ?? (hasGateway && variants.length === 1 && !session.regions ? viaNames : ["library"]);
   // A query has no idempotency key.
   const via = asked.filter((name) => name !== "keyed" || workload.name !== "balances");
-  if (via.length === 0) throw new Stop("queries have no idempotency keys; use --via gateway");
   const overHttp = via.filter((name) => name !== "library");
-  const gateway = overHttp.length > 0;
-  if (gateway && !hasGateway)
-    throw new Stop(
-      "the gateway is measured only with money, balances or demo, and without --hosts or --audit; use --via library",
-    );
   const { warmUp } = extentsOf({ ...flags, ...sizes });
   // The gateway applies every command, so the library is measured on a cluster without one.
   const groups = [via.filter((name) => name === "library"), overHttp].filter(({ length }) => length > 0);
   const boundOf = (variant: Variant): Bound => {
     const p99MsMax = p99MsMaxOf(variant, session);
-    return { label: variant.label, p99MsMax, seconds: offeredSeconds(sizes.seconds, p99MsMax) };
+    return { label: variantLabel(variant.traits), p99MsMax, seconds: offeredSeconds(sizes.seconds, p99MsMax) };
   };
-  const entrants = variants.flatMap((variant) =>
+  const treatments = variants.flatMap((variant) =>
     groups.map((ways) =>
-      entrantOf(
+      treatmentOf(
         { variant, use: { ...flags, workload } },
         ways,
         { ...sizes, seconds: boundOf(variant).seconds },
@@ -165,21 +161,18 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     drainSeconds,
     ...boundSettings(bounds),
   };
-  const turns = { entrants, runs: sizes.runs, warmUp };
-  session.plan(settings, estimatedSeconds(turns, session));
-  await takeTurns(turns, session);
-  const notes = [...latencyNotes(rows, via), ...boundNotes(bounds)];
-  return { settings, rows, samples, errors: [], notes };
+  const measured = await runExperiment({ settings, treatments, runs: sizes.runs, warmUp }, session);
+  return { ...measured, notes: [...latencyNotes(rows, via), ...boundNotes(bounds)] };
 }
 
 /** `vias` are the library, or ways through the gateway. */
-function entrantOf(
-  { variant, use }: Pick<Entrant, "variant" | "use">,
+function treatmentOf(
+  { variant, use }: { readonly variant: Variant; readonly use: Use },
   vias: readonly Via[],
   sizes: Sizes,
   collected: Collected,
   session: Session,
-): Entrant {
+): Treatment<VariantCluster> {
   const isDirect = vias.includes("library");
   let overHttp: { readonly generators: Generated["generators"]; readonly cpuUs: () => number } | undefined;
   const feed: Use["feed"] = async (cluster, cleaning, pids) => {
@@ -199,9 +192,9 @@ function entrantOf(
   const tried = vias.map((): number[] => []);
   const rates = Math.min(sizes.rates.length, usualRates) + (sizes.kneeRates ?? 0);
   return {
-    name: labelled(variant.label, isDirect ? "" : "gateway"),
-    variant: { ...variant, traits: { ...variant.traits, via: isDirect ? "library" : "gateway" } },
-    use: isDirect ? use : { ...use, gateway: true, feed },
+    ...(isDirect
+      ? healthyCluster(variant, use, session)
+      : healthyCluster(withMoreTraits(variant, { via: "gateway" }), { ...use, gateway: true, feed }, session)),
     // Low rates alone would never warm a cluster up.
     floods: [{ batched: false, open: openMin }],
     turnSeconds: vias.length * rates * (sizes.seconds + warmUpSeconds),
@@ -209,11 +202,10 @@ function entrantOf(
       for (const [i, via] of vias.entries()) {
         const target = overHttp === undefined ? cluster : { ...cluster, generators: [at(overHttp.generators, i)] };
         const observed = async (offer: Steady): Promise<Observed> => {
-          const { side, label } = variant;
-          const way = labelled(label, titles[via]);
-          const measurement = { name: way, traits: { ...variant.traits, via } };
-          const figures = await observe({ ...target, gatewayUs: overHttp?.cpuUs }, offer, measurement, session.journal);
-          const name = labelled(way, `${offer.rate}/s`);
+          const { side } = variant;
+          const traits = { ...variant.traits, via };
+          const figures = await observe({ ...target, gatewayUs: overHttp?.cpuUs }, offer, traits, session.journal);
+          const name = nameOf({ ...traits, rate: offer.rate });
           if (side !== undefined) session.journal.turns.push({ side, name, run, ...comparedOf(figures, "steady") });
           return figures;
         };

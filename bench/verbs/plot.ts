@@ -39,7 +39,7 @@ import { faultsBenchmark, floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
-import { hostSizesBenchmark, hostsBenchmark } from "./hosts.ts";
+import { hostSizesReport, hostsReport } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
@@ -60,8 +60,8 @@ const reports: readonly Report[] = [
   gasBenchmark,
   historyBenchmark,
   hopperBenchmark,
-  hostsBenchmark,
-  hostSizesBenchmark,
+  hostsReport,
+  hostSizesReport,
   latencyBenchmark,
   microBenchmark,
   peersBenchmark,

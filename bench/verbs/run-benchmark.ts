@@ -1,4 +1,5 @@
 /** Runs one benchmark: reads the setup, shows progress, writes files and pictures, and cleans up after Ctrl-C. */
+
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
@@ -19,7 +20,6 @@ import { commitText, type Revision, type Setup } from "../data/setup.ts";
 import { readStorage } from "../data/storage.ts";
 import { durationText, usualMinutes } from "../experiment/durations.ts";
 import { type CommonFlags, reasonOf, type Session, silentSession } from "../experiment/session.ts";
-import { requireSharable, type SharingFlags } from "../experiment/shared-processes.ts";
 import type { SweepFlags } from "../load/load-flags.ts";
 import { downSettings, regionSettings } from "../report/region-report.ts";
 import { type Report, shownRun } from "../report/report.ts";
@@ -30,6 +30,7 @@ import { readRegionsFile } from "../testbed/links/regions-file.ts";
 import { type NodeSettings, readNodeSettings, settingTexts } from "../testbed/node-settings.ts";
 import { otherRevisionOf, packageNote, sharedNote } from "../testbed/other-checkout.ts";
 import { readSetup, sharedPlacement } from "../testbed/read-setup.ts";
+import { requireCompatible } from "./refused-flags.ts";
 
 export type Benchmark<Flags extends CommonFlags> = Report & {
   /** Where nodes and clients run, unless all are on this machine. */
@@ -48,15 +49,12 @@ const redrawAfterMs = 30_000;
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags> & { readonly maySkip?: boolean },
-  flags: Flags & Pick<SweepFlags, "regions" | "against" | "otherClient"> & SharingFlags,
+  flags: Flags & Pick<SweepFlags, "regions" | "against" | "otherClient" | "processes" | "hosts">,
 ): Promise<boolean> {
   const { name, placed, measure } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
     const regions = regionsOf(flags);
     for (const warning of regions?.warnings ?? []) session.say(`Warning: ${warning}`);
-    if (flags.hosts !== undefined && flags.fault !== undefined)
-      throw new Stop("faulty members run on this machine only; leave out --fault or --hosts");
-    requireSharable(flags, session.settings);
     const other = otherRevisionOf(flags);
     const { processes } = flags;
     const own = {
@@ -114,7 +112,7 @@ export function runBenchmark<Flags extends CommonFlags>(
 function completeRun(
   measured: Measured,
   { name, setup, other }: { readonly name: string; readonly setup: Setup; readonly other: Revision | undefined },
-  { processes, quick, otherClient = false }: CommonFlags & SharingFlags & Pick<SweepFlags, "otherClient">,
+  { processes, quick, otherClient = false }: CommonFlags & Pick<SweepFlags, "processes" | "otherClient">,
   { set, regions, journal: { errors, turns, refusals: counted, logs: _, ...conditions } }: Session,
 ): RunFile {
   const settings = {
@@ -143,10 +141,8 @@ function completeRun(
   });
 }
 
-function regionsOf({ regions, hosts }: Pick<SweepFlags, "hosts" | "regions">): Regions | undefined {
+function regionsOf({ regions }: Pick<SweepFlags, "regions">): Regions | undefined {
   if (regions === undefined) return undefined;
-  if (hosts !== undefined)
-    throw new Stop("the relays of --regions run on this machine only; leave out --regions or --hosts");
   const read = readRegionsFile(regions);
   if (!read.ok) throw new Stop(read.reason);
   return read.value;
@@ -156,10 +152,12 @@ function regionsOf({ regions, hosts }: Pick<SweepFlags, "hosts" | "regions">): R
 function keepResults(
   flags: CommonFlags,
   { say }: Session,
-): Pick<Session, "keptRows" | "plan"> & { readonly soFar: (reason: string) => Measured } {
+): Pick<Session, "keptRows" | "kept" | "plan"> & { readonly soFar: (reason: string) => Measured } {
   const kept: Record<"rows" | "samples", Row[][]> = { rows: [], samples: [] };
   let planned: Settings = {};
+  const all = (): Pick<Measured, "rows" | "samples"> => ({ rows: kept.rows.flat(), samples: kept.samples.flat() });
   return {
+    kept: all,
     keptRows: (kind = "rows") => {
       const rows: Row[] = [];
       kept[kind].push(rows);
@@ -171,8 +169,7 @@ function keepResults(
     },
     soFar: (reason) => ({
       settings: { ...planned, flags: givenFlags(flags) },
-      rows: kept.rows.flat(),
-      samples: kept.samples.flat(),
+      ...all(),
       errors: [reason],
       notes: [],
     }),
@@ -208,8 +205,6 @@ function nodeChoices(
     if (values.length > 1 && nodes !== "swept")
       throw new Stop(`--set ${key}: give one value; only flood, throughput and latency compare several`);
   const named = engineNames.find((name) => name === settings.get("verifier.engine")?.[0]);
-  if (named !== undefined && flags.engine !== undefined)
-    throw new Stop("verifier.engine is set too; leave out --engine");
   return {
     engine: flags.engine ?? named ?? nodeDefaults(0, "node0").verifier.engine,
     set: settingTexts(settings),
@@ -264,12 +259,14 @@ export async function openSession(
     endBar,
   };
   try {
+    const choices = nodeChoices(verb, flags, env);
+    requireCompatible(verb.name, flags, choices.settings);
     const minutes = usualMinutes[verb.name];
     if (minutes !== undefined)
       session.say(
         `Estimated duration: ${flags.quick ? "a minute or two" : `${durationText(60 * minutes)} with the default sizes`}.`,
       );
-    return await work({ ...session, ...nodeChoices(verb, flags, env) });
+    return await work({ ...session, ...choices });
   } catch (error) {
     const reason = session.signal.aborted
       ? stopReasonOf(session.signal, "stopped; nothing was written")

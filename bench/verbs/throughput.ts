@@ -8,12 +8,15 @@ import type { Measured, RunFile } from "../data/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../data/series.ts";
 import { type Traits, variantLabel } from "../data/traits.ts";
 import { lengthFigures } from "../experiment/figures.ts";
-import { equalFloods, floodEntrant, inFlightSetting } from "../experiment/flood-entrant.ts";
+import type { Sending } from "../experiment/flood-treatment.ts";
+import { equalFloods, floodTreatment, inFlightSetting, sendingTraits } from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
+import { memoryOf } from "../experiment/room.ts";
+import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import { flawOfSharedRun } from "../experiment/shared-processes.ts";
-import { runsOf, sweepSettings, variantsOf, withOneLayout } from "../experiment/sweep.ts";
-import { type Entrant, estimatedSeconds, memoryOf, requireFilesFor, takeTurns } from "../experiment/take-turns.ts";
+import { runsOf, sweepSettings, variantsOf, withMoreTraits, withOneLayout } from "../experiment/sweep.ts";
+import type { TreatmentPlan } from "../experiment/treatment.ts";
+import { blocksOf } from "../experiment/treatment.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { busyMetric, extentsOf } from "../load/measure-flood.ts";
 import { mixedFigures } from "../load/request-kinds.ts";
@@ -23,6 +26,7 @@ import { originalSetup, originalThroughput } from "../report/original-juno.ts";
 import { sweepCurve } from "../report/sweep-curve.ts";
 import { loadTitle } from "../report/titles.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
+import { allowsSharedProcesses } from "./refused-flags.ts";
 import type { Benchmark } from "./run-benchmark.ts";
 
 export type ThroughputFlags = CommonFlags & WorkloadFlags & SweepFlags & ExtentFlags;
@@ -69,10 +73,10 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
     sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session)),
     session,
   );
-  const entrants = variants.map((variant) => {
+  const treatments = variants.map((variant) => {
     const { nodes, down = 0, open, batch } = variant;
-    const record = (figures: Observed, sending: string, run: number): void => {
-      const traits: Traits = { ...variant.traits, batching: sending === "batched" ? "client" : "leader" };
+    const record = (figures: Observed, sending: Sending, run: number): void => {
+      const traits: Traits = { ...variant.traits, ...sendingTraits[sending] };
       const row = (metric: string, unit: string, value: number) =>
         rows.push({ series: seriesOf(traits), traits, xName: "nodes", x: nodes, run, metric, unit, value });
       row("throughput", "commands/s", figures.commandsPerSecond);
@@ -88,40 +92,21 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
     };
     const floods = equalFloods(workload, { open, batch, ...extents.measured });
     // Rows have the size as their x, but observations need it among their traits.
-    const traits = { ...variant.traits, swept: { nodes: String(nodes), ...variant.traits?.swept } };
-    return floodEntrant(
-      {
-        name: variantLabel(traits),
-        variant: { ...variant, traits },
-        use: { ...flags, workload },
-        runs,
-        floods,
-        record,
-      },
-      session,
-    );
+    const sized = withMoreTraits(variant, { swept: { nodes: String(nodes), ...variant.traits?.swept } });
+    const treatment = floodTreatment({ variant: sized, use: { ...flags, workload }, runs, floods, record }, session);
+    return { ...treatment, block: String(Math.max(nodes, alternatingNodesMax)) };
   });
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags, variants),
     nodes: sizes,
-    ...inFlightSetting(entrants),
+    ...inFlightSetting(treatments),
     ...extents.settings,
     runs,
   };
-  requireFilesFor(entrants, session);
-  const groups = Map.groupBy(entrants, ({ variant }) => Math.max(variant.nodes, alternatingNodesMax));
-  const allTurns = [...groups.values()].map((group) => ({ entrants: group, runs, warmUp: extents.warmUp }));
-  const advice = adviceFor(entrants, flags, session);
+  const advice = adviceFor(treatments, flags, session);
   if (advice !== undefined) session.say(advice);
-  session.plan(
-    settings,
-    allTurns.reduce((sum, turns) => sum + estimatedSeconds(turns, session), 0),
-  );
-  for (const turns of allTurns) {
-    await session.saveSoFar();
-    await takeTurns(turns, session);
-  }
+  const measured = await runExperiment({ settings, treatments, runs, warmUp: extents.warmUp }, session);
   // Metrics keep their order, so the throughput is printed first.
   const metrics = [...new Set(rows.map(({ metric }) => metric))];
   rows.sort(
@@ -131,23 +116,21 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       a.run - b.run,
   );
   return {
-    settings,
+    ...measured,
     rows,
-    samples: [],
-    errors: [],
     notes: [
       ...(session.hosts ? [] : notesFor(sizes)),
-      ...(groups.size > 1 ? [separateNote] : []),
+      ...(blocksOf(treatments).length > 1 ? [separateNote] : []),
       flags.processes ? sharingNote : ceilingNote,
     ],
   };
 }
 
 /** Suggests `--processes` where it would help, and is possible. */
-function adviceFor(entrants: readonly Entrant[], flags: ThroughputFlags, session: Session): string | undefined {
-  if (flags.processes !== undefined || flawOfSharedRun(flags, session.settings) !== undefined) return undefined;
-  const lacksMemory = Math.max(...entrants.map(memoryOf)) > capacityHere().memoryBytes;
-  return processesAdvice(Math.max(...entrants.map(({ variant }) => variant.nodes)), lacksMemory);
+function adviceFor(treatments: readonly TreatmentPlan[], flags: ThroughputFlags, session: Session): string | undefined {
+  if (flags.processes !== undefined || !allowsSharedProcesses(flags, session.settings)) return undefined;
+  const lacksMemory = Math.max(...treatments.map(memoryOf)) > capacityHere().memoryBytes;
+  return processesAdvice(Math.max(...treatments.map(({ variant }) => variant.nodes)), lacksMemory);
 }
 
 function notesFor(sizes: readonly number[]): string[] {

@@ -1,7 +1,9 @@
 /** The statistics and the words of comparisons, with seeded series from a machine that drifts. */
+
 import test from "ava";
 import { type Comparison, comparisonOf } from "../../bench/data/comparison.ts";
 import { pairOf, studentQuantile } from "../../bench/data/ratio-interval.ts";
+import { nameOf } from "../../bench/data/traits.ts";
 import type { Turn } from "../../bench/data/turn.ts";
 import { runsOf, variantsOf } from "../../bench/experiment/sweep.ts";
 import { orderOf } from "../../bench/experiment/take-turns.ts";
@@ -16,10 +18,10 @@ import { sampleRun } from "./sample-run.ts";
 type Trial = { runs: number; loads: number; gain: number; noise: number; trend: number; luck: number };
 const usual: Trial = { runs: 10, loads: 1, gain: 1, noise: 0.05, trend: 0.01, luck: 0.02 };
 
-function entrantsOf(loads: number) {
+function treatmentsOf(loads: number) {
   const open = Array.from({ length: loads }, (_, load) => load + 1);
   return variantsOf({ against: ".", open }, { settings: new Map() }).map((variant) => ({
-    name: variant.label,
+    name: nameOf(variant.traits),
     variant,
   }));
 }
@@ -28,12 +30,12 @@ function entrantsOf(loads: number) {
 function turnsOf({ runs, loads, gain, noise, trend, luck }: Trial, random: Random): Turn[] {
   const uniform = () => (1 + random.below(2 ** 30)) / 2 ** 30;
   const normal = () => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform());
-  const entrants = entrantsOf(loads);
+  const treatments = treatmentsOf(loads);
   const lucks = new Map<string, number>();
   const turns: Turn[] = [];
   let speed = 0;
   for (let run = 1; run <= runs; run++) {
-    for (const { name, variant } of orderOf(entrants, run, random)) {
+    for (const { name, variant } of orderOf(treatments, run, random)) {
       const cluster = `${name} ${pairOf(run, runs)}`;
       if (!lucks.has(cluster)) lucks.set(cluster, luck * normal());
       speed += trend + noise * normal();
@@ -110,9 +112,9 @@ function linesFor(ratios: number[], metric = "throughput", unit = "commands/s", 
   const variants = variantsOf({}, { settings: readNodeSettings(["consensus.tickMs=5,50"], {}) });
   const turns = ratios.flatMap((ratio, place) =>
     variants.map(
-      ({ side, label }): Turn => ({
+      ({ side, traits }): Turn => ({
         side,
-        name: label,
+        name: nameOf(traits),
         run: place + 1,
         figures: [
           [metric, unit, side.isSecond ? ratio : 1],

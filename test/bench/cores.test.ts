@@ -42,9 +42,9 @@ test("sizes that the flags give are kept", (t) => {
 
 test("without masks, the base is the layout single with one verifying thread, whatever the settings", (t) => {
   const nodesOf = (set: string[]) =>
-    plannedOn(16, false, { set }).turns.entrants.map(({ variant, use }) => {
+    plannedOn(16, false, { set }).experiment.treatments.map(({ variant }) => {
       const own = new Set(variant.set.filter((setting) => !setting.startsWith("consensus.")));
-      return `${[...own].sort().join(" ")}: ${use.threads}`;
+      return `${[...own].sort().join(" ")}: ${variant.traits?.threads}`;
     });
   const base = "threads.layout=single: 1";
   t.deepEqual(nodesOf(["threads.layout=spread"]), [base, ...[1, 2, 4].map((n) => `threads.layout=spread: ${n}`)]);
@@ -89,10 +89,10 @@ function clusterWithApplier(ms: number) {
 
 test("nodes beyond the end of a series get no turn, unless the user has named their counts", async (t) => {
   const measuredWith = async (flags: object) => {
-    const { turns, results } = plannedOn(16, false, { ...flags, set: ["threads.layout=single"] });
+    const { experiment, results } = plannedOn(16, false, { ...flags, set: ["threads.layout=single"] });
     for (const run of [1, 2])
-      for (const { use, isSkipped, measure } of turns.entrants)
-        if (!isSkipped?.()) await measure(clusterWithApplier(use.threads === 1 ? 500 : 900), run);
+      for (const { variant, isSkipped, measure } of experiment.treatments)
+        if (!isSkipped?.()) await measure(clusterWithApplier(variant.traits?.threads === 1 ? 500 : 900), run);
     const xOf = (name: string) => results.rows.filter(({ metric }) => metric === name).map(({ x }) => x);
     return { counts: xOf("load generator busy"), ceilings: xOf(ceilingMetric), notes: results.notes };
   };

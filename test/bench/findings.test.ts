@@ -5,7 +5,7 @@ import { installCommand } from "../../bench/data/installation.ts";
 import type { Observation, Usage } from "../../bench/data/journal.ts";
 import { traitsOfLabel } from "../../bench/data/old-labels.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
-import { equalFloods } from "../../bench/experiment/flood-entrant.ts";
+import { equalFloods } from "../../bench/experiment/flood-treatment.ts";
 import { isWarm } from "../../bench/experiment/warm-up.ts";
 import { commandsInFlight, generatorOf } from "../../bench/load/generator.ts";
 import { type Driver, demoOf, demoPayload } from "../../bench/load/workloads.ts";

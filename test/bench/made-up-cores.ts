@@ -7,10 +7,10 @@ import type { Row } from "../../bench/data/series.ts";
 import { silentSession } from "../../bench/experiment/session.ts";
 import { readNodeSettings, settingTexts } from "../../bench/testbed/node-settings.ts";
 import type { CoresFigure } from "../../bench/verbs/cores/cores-part.ts";
-import type { Plan, Results } from "../../bench/verbs/cores/entrants.ts";
 import { baseOf, rowsOf } from "../../bench/verbs/cores/figures.ts";
 import { planOf, type Schedule, scheduleOf } from "../../bench/verbs/cores/plan.ts";
 import { endingThread } from "../../bench/verbs/cores/sizes.ts";
+import type { Plan, Results } from "../../bench/verbs/cores/treatments.ts";
 import type { CoresFlags } from "../../bench/verbs/cores.ts";
 import { sampleRun } from "./sample-run.ts";
 

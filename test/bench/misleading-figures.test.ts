@@ -13,10 +13,11 @@ import { smoothRates } from "../../bench/report/smooth-rates.ts";
 import { sweepCurve } from "../../bench/report/sweep-curve.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { renderComparison } from "../../bench/verbs/compare.ts";
+import { recoveryOf } from "../../bench/verbs/faults/recovery-figures.ts";
 import { floodBenchmark } from "../../bench/verbs/flood.ts";
 import { boundNotes, boundSettings } from "../../bench/verbs/latency/rate-bounds.ts";
 import { jointPicture } from "../../bench/verbs/plot.ts";
-import { recoveryBenchmark, recoveryOf } from "../../bench/verbs/recovery.ts";
+import { recoveryBenchmark } from "../../bench/verbs/recovery.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const published = (name: string) => mustHave(readRun(join(publishedFolder, `${name}.json`)));

@@ -3,7 +3,7 @@ import { tallyOf } from "../../bench/load/generator.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/load/hdr.ts";
 import { dueAt, dueCount, type OpenLoop, runOpenLoop } from "../../bench/load/open-loop.ts";
 import { isSaturated, p99MsMaxIn } from "../../bench/load/saturation.ts";
-import { binRows, recoveryOf } from "../../bench/verbs/recovery.ts";
+import { binRows, recoveryOf } from "../../bench/verbs/faults/recovery-figures.ts";
 import { ownClock } from "../own-clock.ts";
 import fc from "../properties.ts";
 

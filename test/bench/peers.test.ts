@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import test from "ava";
 import { keepOpen } from "../../bench/load/keep-open.ts";
 import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/testbed/peers/etcd-calls.ts";
-import { nextPut } from "../../bench/verbs/peers.ts";
+import { nextPut } from "../../bench/verbs/peers/systems.ts";
 import { floodCommand } from "../../client/flood.ts";
 
 const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));

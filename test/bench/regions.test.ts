@@ -4,7 +4,6 @@ import { mustHave } from "../../bench/data/must-have.ts";
 import { advisedScale, equalDelays } from "../../bench/data/regions.ts";
 import { leastLatencyMs } from "../../bench/experiment/least-latency.ts";
 import { regionFigures } from "../../bench/experiment/region-figures.ts";
-import { variantsOf } from "../../bench/experiment/sweep.ts";
 import { tallyOf } from "../../bench/load/generator.ts";
 import { createRegionLatencies, recordOfKey } from "../../bench/load/region-latencies.ts";
 import { isSaturated, p99MsMaxIn } from "../../bench/load/saturation.ts";
@@ -68,9 +67,6 @@ test("a mistake is refused with its line", (t) => {
     t.throws(() => mustHave(parsed(...lines)), { message: reason });
   t.like(readRegionsFile("examples"), { reason: "examples: is a folder; give --regions a TOML file" });
   t.like(readRegionsFile("lost.toml"), { reason: "lost.toml: no such file; correct --regions" });
-  t.throws(() => variantsOf({ regions: "r.toml", delay: [5] }, { settings: new Map() }), {
-    message: /leave out --delay or --regions/,
-  });
 });
 
 test("the least latency has five hops, and waits only for the nearest quorum", (t) => {

@@ -1,7 +1,9 @@
 /** A slow start must not count towards a speed-up, and a run must report a speed-up above the ideal. */
 import test from "ava";
 import { type Summary, summarize } from "../../bench/data/series.ts";
-import { groupsOf, leadInOf } from "../../bench/experiment/take-turns.ts";
+import { nameOf } from "../../bench/data/traits.ts";
+import { leadInOf } from "../../bench/experiment/run-experiment.ts";
+import { blocksOf } from "../../bench/experiment/treatment.ts";
 import { threadsObstacle } from "../../bench/testbed/thread-times.ts";
 import type { CoresFigure } from "../../bench/verbs/cores/cores-part.ts";
 import { aboveIdealNotes, excessNotes, rowsOf } from "../../bench/verbs/cores/figures.ts";
@@ -10,8 +12,8 @@ import { plannedOn } from "./made-up-cores.ts";
 
 test("a cluster is never suspended, unless it is compared with other clusters", (t) => {
   const namesOf = (hasMasks: boolean): string[][] => {
-    const { turns } = plannedOn(2, hasMasks, { only: ["validator", "cluster", "threads"], set: [] });
-    return groupsOf(turns.entrants).map((group) => group.map(({ name }) => name));
+    const { experiment } = plannedOn(2, hasMasks, { only: ["validator", "cluster", "threads"], set: [] });
+    return blocksOf(experiment.treatments).map((block) => block.map(({ variant }) => nameOf(variant.traits)));
   };
   const layouts = ["single", "packed", "spread"].map((layout) => `one validator, ${layout}`);
   // Without /proc, a run leaves out the part `threads`.

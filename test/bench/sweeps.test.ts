@@ -1,6 +1,8 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
+
 import test from "ava";
 import { summarize } from "../../bench/data/series.ts";
+import { nameOf } from "../../bench/data/traits.ts";
 import { sweepSettings, variantsOf, withOneLayout } from "../../bench/experiment/sweep.ts";
 import { commandsInFlight, generatorOf, mergeTallies, partOf, type Tally } from "../../bench/load/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/load/keep-open.ts";
@@ -33,8 +35,8 @@ test("variants are all combinations, named by what differs", (t) => {
   const settings = readNodeSettings(["consensus.tickMs=5,6", "threads.layout=single"], {});
   const variants = variantsOf({ nodes: [4, 7], down: [1] }, { settings });
   t.is(variants.length, 4);
+  t.is(nameOf(variants[2]?.traits), "nodes=7, tickMs=5");
   t.deepEqual(variants[2], {
-    label: "nodes=7, tickMs=5",
     traits: { swept: { nodes: "7", tickMs: "5" } },
     nodes: 7,
     down: 1,
@@ -44,7 +46,7 @@ test("variants are all combinations, named by what differs", (t) => {
 
 test("all sizes get the layout of the largest, unless the user chooses", (t) => {
   const unset = { settings: new Map() };
-  const sizes = [1, 64].map((nodes) => ({ label: "", nodes, set: [] }));
+  const sizes = [1, 64].map((nodes) => ({ nodes, set: [] }));
   // On its own, the lone node would spread over these eight processors.
   const variants = withOneLayout(sizes, unset, 8);
   t.like(variants, [{ layout: "single" }, { layout: "single" }]);

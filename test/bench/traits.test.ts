@@ -11,7 +11,7 @@ import type { Report } from "../../bench/report/report.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { coresBenchmark } from "../../bench/verbs/cores.ts";
 import { faultsBenchmark, floodBenchmark } from "../../bench/verbs/flood.ts";
-import { hostsBenchmark } from "../../bench/verbs/hosts.ts";
+import { hostsReport } from "../../bench/verbs/hosts.ts";
 import { latencyBenchmark, sizesBenchmark } from "../../bench/verbs/latency.ts";
 import { peersBenchmark } from "../../bench/verbs/peers.ts";
 import { recoveryBenchmark } from "../../bench/verbs/recovery.ts";
@@ -48,7 +48,7 @@ function decisionsOf(run: RunFile, { pictures }: Report): object {
 const published = [
   floodBenchmark,
   faultsBenchmark,
-  hostsBenchmark,
+  hostsReport,
   latencyBenchmark,
   sizesBenchmark,
   peersBenchmark,

@@ -88,15 +88,15 @@ test.serial("a run fails if its fault did not happen, or if a command is missing
     set: [],
     settings: new Map(),
   };
-  const variant = { label: "", nodes: 4, set: [] };
+  const variant = { nodes: 4, set: [] };
   await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload: demoOf(1) }, session);
   // Validators report their clocks and states after the first entries, once a second. Then the cluster is idle.
-  const commits = async () => (await faulty.cluster.statuses()).map(({ commitIndex }) => commitIndex).join();
+  const commits = async () => (await faulty.statuses()).map(({ commitIndex }) => commitIndex).join();
   for (let before = ""; before !== (await commits()); await sleep(4000)) before = await commits();
   const { begin, audit } = await faulty.prepareRun();
   // Without load, the leader sends no batch that a relay could change.
   await t.throwsAsync((await begin()).end(), { message: /^the fault did not happen/ });
-  await measureFlood(faulty.cluster, { batched: false, count: 10 });
+  await measureFlood(faulty, { batched: false, count: 10 });
   const ended = { beganAt: 0, moments: {}, lines: [], figures: [], culprit: undefined };
   await t.throwsAsync(audit(11, ended), { message: /missing: 11 were answered, but the log has 10/ });
   await t.throwsAsync(audit(9, ended), { message: /doubled: 9 were answered, but the log has 10/ });

@@ -5,6 +5,7 @@
  *
  * `each` is a process for each node. The first launch is the base of the ratios. Needs Linux and a quiet machine, and `cc` for `--sync-ms`.
  */
+
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { junoEntry } from "../../bench/data/installation.ts";
 import { mustHave } from "../../bench/data/must-have.ts";
-import { equalFloods } from "../../bench/experiment/flood-entrant.ts";
+import { equalFloods } from "../../bench/experiment/flood-treatment.ts";
 import { silentSession } from "../../bench/experiment/session.ts";
 import { warmUp } from "../../bench/experiment/warm-up.ts";
 import { measureFlood, measureOneByOne } from "../../bench/load/measure-flood.ts";
@@ -87,7 +88,7 @@ async function measure(processes: string): Promise<Record<string, number>> {
   const flood = await measureFlood(target, single);
   const memories = new Map((await statuses()).map(({ pid, rssBytes }) => [pid, rssBytes / 2 ** 20]));
   const processNodes = Math.ceil(nodes / pids.length);
-  if (values.warm) await warmUp(target, { name: "", floods: [single], extent: "steady", processNodes }, session);
+  if (values.warm) await warmUp(target, { floods: [single], extent: "steady", processNodes }, session);
   const warmed = values.warm ? await measureFlood(target, { ...single, seconds: 15 }) : undefined;
   const last = await statuses();
   const lone = await measureOneByOne(target, loneCommands);

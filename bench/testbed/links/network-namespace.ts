@@ -44,6 +44,10 @@ export function makeNetworkNamespace(rateMbit?: number): Checked<NetworkNamespac
   return { ok: true, value: { name, enter, remove, [Symbol.dispose]: remove } };
 }
 
+export function namespaceFile(name: string): string {
+  return `/var/run/netns/${name}`;
+}
+
 /** Why namespaces with limited links cannot be made here, if they cannot. */
 export function namespacesObstacle(tcp: string = usualTcp): string | undefined {
   const made = makeHosts(1, 1, tcp);
@@ -88,6 +92,7 @@ export function makeHosts(count: number, rateMbit = 0, tcp: string = usualTcp): 
   const steps = [
     `ip -n ${bridge.name} link add name hub up type bridge`,
     `ip -n ${bridge.name} addr add ${bridgeAddress}/24 dev hub`,
+    `nsenter --net=${namespaceFile(bridge.name)} true`,
     route(bridge.name, "hub"),
     `ip -n ${bridge.name} route replace local ${bridgeAddress} dev hub table local congctl ${tcp}`,
   ];
@@ -159,6 +164,8 @@ function runSteps(steps: readonly string[]): string | undefined {
 /** Runs a command; returns the reason if it fails. */
 function runStep([program = "", ...args]: readonly string[]): string | undefined {
   const { status, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
+  if (error !== undefined && program === "nsenter")
+    return "nsenter is not installed (Debian: apt-get install util-linux)";
   // Inside a namespace, `ip` reports a missing `tc`.
   if (error !== undefined || /exec of .* failed/.test(stderr)) {
     return "ip and tc are not installed (Debian: apt-get install iproute2)";

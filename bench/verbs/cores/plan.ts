@@ -1,19 +1,21 @@
 /** Plans a run of `juno bench cores` for a given machine, without starting anything. */
 
+import { estimatedSeconds } from "../../experiment/run-experiment.ts";
 import type { Session } from "../../experiment/session.ts";
-import { estimatedSeconds, type Turns } from "../../experiment/take-turns.ts";
+import type { VariantCluster } from "../../experiment/start-variant.ts";
+import type { Experiment } from "../../experiment/treatment.ts";
 import { type Extents, extentsOf, warmUpCommands, warmUpSecondsMax } from "../../load/measure-flood.ts";
 import type { CoresFlags } from "../cores.ts";
 import { type CoresPart, coresPartNames } from "../routes/flags.ts";
-import { clusterEntrants, type Plan, type Results, threadsEntrants, validatorEntrants } from "./entrants.ts";
 import { estimatedPoolSeconds } from "./pool.ts";
 import { defaultCounts, fittedSizes, nodeCounts } from "./sizes.ts";
+import { clusterTreatments, type Plan, type Results, threadsTreatments, validatorTreatments } from "./treatments.ts";
 
 /** `processors` is undefined where masks cannot be set. It lists all of the host's, while `cores` follows a container's quota. */
 export type CoresMachine = Pick<Plan, "cores" | "processors" | "room">;
 
 export type Schedule = {
-  readonly turns: Turns;
+  readonly experiment: Omit<Experiment<VariantCluster>, "settings">;
   /** The chosen parts that apply to this workload, layout and system. */
   readonly parts: readonly CoresPart[];
   /** The estimated duration, if no series ends early. */
@@ -68,15 +70,25 @@ function fittedExtents(flags: CoresFlags, seconds: number): Extents {
   };
 }
 
-/** The entrants put their figures into `results` once they are measured. */
+/** The treatments put their figures into `results` once they are measured. */
 export function scheduleOf(plan: Plan, results: Results, session: Session): Schedule {
   const { only = coresPartNames } = plan.flags;
-  const all = { validator: validatorEntrants, cluster: clusterEntrants, pool: () => [], threads: threadsEntrants };
-  const chosen = only.map((name) => ({ name, entrants: all[name](plan, results, session) }));
-  const turns = { entrants: chosen.flatMap(({ entrants }) => entrants), runs: plan.runs, warmUp: plan.extents.warmUp };
+  const all = {
+    validator: validatorTreatments,
+    cluster: clusterTreatments,
+    pool: () => [],
+    threads: threadsTreatments,
+  };
+  const chosen = only.map((name) => ({ name, treatments: all[name](plan, results, session) }));
+  const experiment = {
+    treatments: chosen.flatMap(({ treatments }) => treatments),
+    runs: plan.runs,
+    warmUp: plan.extents.warmUp,
+    moreSeconds: only.includes("pool") ? estimatedPoolSeconds(plan) : 0,
+  };
   return {
-    turns,
-    parts: chosen.filter(({ name, entrants }) => name === "pool" || entrants.length > 0).map(({ name }) => name),
-    seconds: estimatedSeconds(turns, session, plan.room) + (only.includes("pool") ? estimatedPoolSeconds(plan) : 0),
+    experiment,
+    parts: chosen.filter(({ name, treatments }) => name === "pool" || treatments.length > 0).map(({ name }) => name),
+    seconds: estimatedSeconds(experiment, session, plan.room),
   };
 }

@@ -43,7 +43,7 @@ export function measurePool(plan: PoolPlan, addRates: AddRates, session: Session
   const rounds = sliceCountOf({ seconds: poolSecondsOf(plan) }, sliceSecondsMin);
   const seconds = poolSecondsOf(plan) / rounds;
   const warmUpSeconds = poolWarmUpSecondsOf(plan);
-  return inTurns([{ name: poolSeries }], plan.runs, session, async (_, run) => {
+  return inTurns([{ variant: { traits: { system: poolSeries } } }], plan.runs, session, async (_, run) => {
     const otherProgramsSince = watchOtherPrograms();
     const figures = new Map(plan.counts.map((count): [number, CoresFigure[]] => [count, []]));
     for (const { count: threads, mask = [] } of slicesOf(plan.counts, rounds, plan.processors)) {

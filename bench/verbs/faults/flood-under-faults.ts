@@ -1,41 +1,27 @@
 /** `juno bench flood --fault`: floods each cluster first without its fault and then with it, and compares the rates. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Stop } from "../../../cli/stop.ts";
 import type { Fault } from "../../data/axes.ts";
 import { recordRefusals } from "../../data/journal.ts";
 import { mergeRefusals, type Refusals, refusalFigures } from "../../data/refusals.ts";
 import type { Measured } from "../../data/run-file.ts";
+import type { Row } from "../../data/series.ts";
 import { type Figure, summarize } from "../../data/series.ts";
-import type { Measurement } from "../../data/traits.ts";
+import type { Traits } from "../../data/traits.ts";
+import { nameOf } from "../../data/traits.ts";
 import type { Turn } from "../../data/turn.ts";
-import { startSecondsOf, warmUpSecondsOf } from "../../experiment/durations.ts";
 import { comparedRefusals } from "../../experiment/figures.ts";
+import { inFlightSetting } from "../../experiment/flood-treatment.ts";
 import { observe } from "../../experiment/observe.ts";
 import { leaderRegionIn } from "../../experiment/region-figures.ts";
+import { runExperiment } from "../../experiment/run-experiment.ts";
 import type { Session } from "../../experiment/session.ts";
-import {
-  checkUse,
-  runsOf,
-  sweepSettings,
-  type VariantCluster,
-  variantsOf,
-  withMoreTraits,
-} from "../../experiment/sweep.ts";
-import { connectionsOf, inTurns, sharedCountsOf } from "../../experiment/take-turns.ts";
-import { warmUp } from "../../experiment/warm-up.ts";
-import { faultKinds, requirePossible } from "../../faults/fault-kinds.ts";
-import {
-  type EndedFault,
-  type FaultyCluster,
-  requireTolerance,
-  requireWholeLog,
-  startFaultyCluster,
-} from "../../faults/faulty-cluster.ts";
-import { commandsInFlight, type Flood } from "../../load/generator.ts";
+import { runsOf, sweepSettings, variantsOf } from "../../experiment/sweep.ts";
+import type { ClusterSource, Treatment } from "../../experiment/treatment.ts";
+import { type EndedFault, type FaultyCluster, faultyCluster } from "../../faults/faulty-cluster.ts";
+import type { Flood } from "../../load/generator.ts";
 import { extentsOf, floodSeconds, measureFlood } from "../../load/measure-flood.ts";
 import { settingsOf } from "../../load/workloads.ts";
-import { requireOpenFiles } from "../../testbed/bench-cluster.ts";
 import { sharedWorkloadOf } from "../../testbed/local-generators.ts";
 import type { FloodFlags } from "../flood.ts";
 import { rateBetween, steadyRate, type Total, windowMs, worstRate } from "./answer-rates.ts";
@@ -59,28 +45,23 @@ export async function floodUnderFaults(
 ): Promise<Measured> {
   const runs = runsOf(flags);
   const { seconds = flags.quick ? windowMs / 1000 : faultSeconds } = flags;
-  checkFlags(flags, faults, seconds);
-  requireWholeLog(session);
   const calmSeconds = flags.quick ? 1 : Math.min(seconds, floodSeconds);
   const batched = flags.batched || flags.batch !== undefined;
   const workload = sharedWorkloadOf(flags, session);
   const use = { ...flags, workload };
-  await checkUse(use);
   const extents = extentsOf(flags);
   const variants = variantsOf(flags, session);
-  for (const variant of variants) requireOpenFiles(connectionsOf({ variant, use }));
-  const turns = variants.flatMap((variant) => {
+  const collected = { rows: session.keptRows(), samples: session.keptRows("samples"), runs };
+  const treatments = variants.flatMap((variant) => {
     const flood = { batched, open: variant.open, batch: variant.batch, seconds };
-    return faults.map((fault) => {
-      const faulty = { ...variant, ...withMoreTraits(variant, { fault }) };
-      return { name: faulty.label, fault, variant: faulty, flood };
-    });
+    return faults.map((fault) =>
+      treatmentOf(faultyCluster(fault, variant, use, session), { flood, calmSeconds }, collected, session),
+    );
   });
-  const [inFlight, ...otherLoads] = new Set(turns.map(({ flood }) => commandsInFlight(workload, flood)));
   const settings = {
     ...settingsOf(workload),
     ...sweepSettings(flags, variants),
-    ...(inFlight !== undefined && otherLoads.length === 0 && { inFlight }),
+    ...inFlightSetting(treatments),
     ...extents.settings,
     fault: faults,
     seconds,
@@ -88,68 +69,47 @@ export async function floodUnderFaults(
     runs,
     batched,
   };
-  const runSeconds = turns.reduce((sum, { variant: { nodes }, flood }) => {
-    const size = { nodes, workload };
-    return (
-      sum + startSecondsOf(size) + warmUpSecondsOf(size, [flood], extents.warmUp) + calmSeconds + seconds + auditSeconds
-    );
-  }, 0);
-  session.plan(settings, runs * runSeconds);
-  const rows = session.keptRows();
-  const samples = session.keptRows("samples");
-  const counts = sharedCountsOf(turns);
-  await inTurns(turns, runs, session, async (turn, run) => {
-    const { name, fault, variant, flood } = turn;
-    const { traits } = variant;
-    await using faulty = await startFaultyCluster(faultKinds[fault], variant, use, session);
-    const sharedCounts = counts.get(turn);
-    await warmUp(faulty.cluster, { name, traits, floods: [flood], extent: extents.warmUp, sharedCounts }, session);
-    const calmFlood = { ...flood, seconds: calmSeconds };
-    const { calm, regional } = await floodWithoutFault(faulty, calmFlood, { name, traits }, session);
-    const measured = await floodWithFault(faulty, flood);
-    const { totals, fromMs, toMs, ended } = measured;
-    recordRefusals(session.journal, measured);
-    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
-      rows.push({ series: name, traits, xName: "", x: "", run, metric, unit, value });
-    for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
-      const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);
-      samples.push({
-        series: name,
-        xName: "time from the fault (ms)",
-        x,
-        run,
-        metric: "throughput",
-        unit: "commands/s",
-        value,
-      });
-    }
-    if (variant.side)
-      session.journal.turns.push({ side: variant.side, name, run, ...comparedOf(calm, measured, regional) });
-    const rate = Math.round(rateBetween(totals, fromMs, toMs));
-    session.say(`run ${run} of ${runs}, ${name}: ${rate}/s with the fault, ${Math.round(calm)}/s without`);
-  });
+  const measured = await runExperiment({ settings, treatments, runs, warmUp: extents.warmUp }, session);
   const notes = [
     "a share is the honest clients' rate with the fault, divided by their rate on the same cluster just before.",
     ...(faults.includes("censor") ? ["the shares under censor are those of the clients that the leader serves."] : []),
-    ...lateChanges(summarize(rows)).map((sentence) => sentence.replace(/^W/, "w")),
-    ...(runs === 1 && turns.length > 1
+    ...lateChanges(summarize(measured.rows)).map((sentence) => sentence.replace(/^W/, "w")),
+    ...(runs === 1 && treatments.length > 1
       ? ["a share varies from run to run, so one run cannot rank the faults; use --runs 3 or more."]
       : []),
   ];
-  return { settings, rows, samples, errors: [], notes };
+  return { ...measured, notes };
 }
 
-function checkFlags(flags: FloodFlags, faults: readonly Fault[], seconds: number): void {
-  for (const nodes of flags.nodes ?? []) requireTolerance(nodes);
-  requirePossible(faults, flags);
-  if (flags.down?.some((count) => count > 0))
-    throw new Stop("a fault needs all nodes running; leave out --down or --fault");
-  if (flags.commands !== undefined) throw new Stop("a fault lasts for a time; use --seconds instead of --commands");
-  if (seconds * 1000 < windowMs) throw new Stop("--fault reports the worst five seconds; use --seconds 5 or more");
+function treatmentOf(
+  source: ClusterSource<FaultyCluster>,
+  { flood, calmSeconds }: { readonly flood: TimedFlood; readonly calmSeconds: number },
+  { rows, samples, runs }: { readonly rows: Row[]; readonly samples: Row[]; readonly runs: number },
+  session: Session,
+): Treatment<FaultyCluster> {
+  const { traits, side } = source.variant;
+  const name = nameOf(traits);
+  const measure = async (cluster: FaultyCluster, run: number): Promise<void> => {
+    const { calm, regional } = await floodWithoutFault(cluster, { ...flood, seconds: calmSeconds }, traits, session);
+    const measured = await floodWithFault(cluster, flood);
+    const { totals, fromMs, toMs, ended } = measured;
+    recordRefusals(session.journal, measured);
+    const same = { series: name, traits, run };
+    for (const [metric, unit, value] of [...rateFigures(calm, measured), ...ended.figures, ...regional])
+      rows.push({ ...same, xName: "", x: "", metric, unit, value });
+    for (let x = 0; fromMs + x + 1000 <= toMs; x += 1000) {
+      const value = rateBetween(totals, fromMs + x, fromMs + x + 1000);
+      samples.push({ ...same, xName: "time from the fault (ms)", x, metric: "throughput", unit: "commands/s", value });
+    }
+    if (side) session.journal.turns.push({ side, name, run, ...comparedOf(calm, measured, regional) });
+    const rate = Math.round(rateBetween(totals, fromMs, toMs));
+    session.say(`run ${run} of ${runs}, ${name}: ${rate}/s with the fault, ${Math.round(calm)}/s without`);
+  };
+  return { ...source, floods: [flood], turnSeconds: calmSeconds + flood.seconds + auditSeconds, measure };
 }
 
 /** Records the generators' running totals until it is disposed. It asks no node, since a faulty one may not answer. */
-function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposable {
+function countAnswers({ generators }: FaultyCluster, totals: Total[]): Disposable {
   const count = async (): Promise<void> => {
     const counts = await Promise.all(generators.map((generator) => generator.answered?.()));
     totals.push({ atMs: performance.now(), answered: counts.reduce((sum, own) => sum + (own?.all ?? 0), 0) });
@@ -162,14 +122,14 @@ function countAnswers({ generators }: VariantCluster, totals: Total[]): Disposab
 
 /** Measures the rate as under the fault: while the flood runs at its full rate. */
 async function floodWithoutFault(
-  { cluster }: FaultyCluster,
+  cluster: FaultyCluster,
   flood: TimedFlood,
-  measurement: Measurement,
+  traits: Traits | undefined,
   { journal }: Session,
 ): Promise<{ readonly calm: number; readonly regional: readonly Figure[] }> {
   const totals: Total[] = [];
   using _counting = countAnswers(cluster, totals);
-  const { commandsPerSecond, regional } = await observe(cluster, flood, measurement, journal);
+  const { commandsPerSecond, regional } = await observe(cluster, flood, traits, journal);
   return { calm: steadyRate(totals, 1000 * leadInSeconds) ?? commandsPerSecond, regional };
 }
 
@@ -181,10 +141,8 @@ type Faulted = {
   readonly refusals: Refusals | undefined;
 };
 
-async function floodWithFault(
-  { cluster, settleMsMax, prepareRun }: FaultyCluster,
-  flood: TimedFlood,
-): Promise<Faulted> {
+async function floodWithFault(cluster: FaultyCluster, flood: TimedFlood): Promise<Faulted> {
+  const { settleMsMax, prepareRun } = cluster;
   const { begin, audit } = await prepareRun();
   const totals: Total[] = [];
   using _counting = countAnswers(cluster, totals);

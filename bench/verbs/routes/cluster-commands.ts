@@ -168,7 +168,7 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
   loader: loaderOf<RecoveryFlags>(async () => (await import("../recovery.ts")).recoveryBenchmark),
   parameters: {
     flags: {
-      nodes: nodesFlag,
+      nodes: sweepFlags.nodes,
       rate: {
         kind: "parsed",
         parse: wholeNumberIn(1, 1_000_000),
@@ -177,6 +177,8 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
         default: "500",
       },
       fault: namesFlag("Faults (kill)", faultNames),
+      payload: sweepFlags.payload,
+      delay: sweepFlags.delay,
       regions: sweepFlags.regions,
       warmUp: extentFlags.warmUp,
       threads: threadsFlag,
@@ -221,7 +223,12 @@ function algorithmOf(text: string): string {
 }
 
 export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Context>({
-  loader: loaderOf<HostsFlags>(async () => (await import("../hosts.ts")).hostsBenchmark),
+  loader: async () => {
+    const { runHosts } = await import("../hosts/run-hosts.ts");
+    return async function (this: Context, flags: HostsFlags): Promise<void> {
+      await runHosts(this, { name: "hosts", flags });
+    };
+  },
   parameters: {
     flags: {
       nodes: {

@@ -1,4 +1,4 @@
-/** The parts of `juno bench cores` that start nodes, as entrants that take turns. */
+/** The parts of `juno bench cores` that start nodes, as treatments that take turns. */
 
 import { layouts } from "../../../config/layouts.ts";
 import { at } from "../../data/at.ts";
@@ -7,11 +7,17 @@ import { ceilingMetric, validatorSeries } from "../../data/metrics.ts";
 import { mergeRefusals, refusalFigures } from "../../data/refusals.ts";
 import { labelled, type Row } from "../../data/series.ts";
 import type { Traits } from "../../data/traits.ts";
+import { nameOf } from "../../data/traits.ts";
 import { floodSecondsOf } from "../../experiment/durations.ts";
-import { equalFloods } from "../../experiment/flood-entrant.ts";
+import type { FloodPreset } from "../../experiment/flood-treatment.ts";
+import { equalFloods, floodsOf, sendingTraits } from "../../experiment/flood-treatment.ts";
 import { type Observed, observe } from "../../experiment/observe.ts";
+import type { Room } from "../../experiment/room.ts";
 import type { Session } from "../../experiment/session.ts";
-import type { Entrant, Room } from "../../experiment/take-turns.ts";
+import type { VariantCluster } from "../../experiment/start-variant.ts";
+import { healthyCluster } from "../../experiment/start-variant.ts";
+import { withMoreTraits } from "../../experiment/sweep.ts";
+import type { Treatment } from "../../experiment/treatment.ts";
 import type { Flood } from "../../load/generator.ts";
 import { busyMetric } from "../../load/measure-flood.ts";
 import { type Workload, workloadOf } from "../../load/workloads.ts";
@@ -48,9 +54,14 @@ export type Plan = PoolPlan & {
 
 export type Results = { readonly rows: Row[]; readonly notes: string[]; readonly addRates: AddRates };
 
-type Subject = Pick<Entrant, "name" | "variant" | "use" | "runsAlone"> & {
-  /** By the name of each way of sending. */
-  readonly floods: Readonly<Record<string, Flood>>;
+type CoresTreatment = Treatment<VariantCluster>;
+
+type Subject = Pick<FloodPreset, "variant" | "use" | "floods"> & {
+  /**
+   * With masks, it is compared only with itself, so it gets a block of its own. After a suspension, a cluster with hundreds of clients
+   * is slower for several seconds. During one, its clients' timers take time from the other treatments.
+   */
+  readonly runsAlone?: true;
   readonly counts: readonly number[];
   /** Processors for the generator; without any, it shares those of the nodes. */
   readonly spare: readonly number[];
@@ -82,17 +93,15 @@ const speedUpMax = 8;
 const coresPerVerifier = 3;
 
 /** One cluster whose mask alternates, or else one for each number of verifying threads. */
-function entrantsOf(subject: Subject, plan: Plan, results: Results, session: Session): Entrant[] {
-  const { name, variant, use, counts, runsAlone = false } = subject;
+function treatmentsOf(subject: Subject, plan: Plan, results: Results, session: Session): CoresTreatment[] {
+  const { variant, use, counts, runsAlone } = subject;
   const floods = Object.values(subject.floods);
   // Without masks, a cluster has one number of threads, so nothing could alternate.
   const rounds = plan.processors === undefined ? 1 : sliceCountOf(plan.extents.measured, subject.sliceSecondsMin);
   const series: Series = { ...subject, plan, results, rounds, last: Math.max(...counts) };
   if (plan.processors === undefined)
     return counts.map((threads) => ({
-      name: `${name}, ${threadsName}=${threads}`,
-      variant,
-      use: { ...use, threads },
+      ...healthyCluster(withMoreTraits(variant, { threads }), { ...use, threads }, session),
       floods,
       turnSeconds: secondsOn(Math.min(plan.cores, coresPerVerifier * threads), subject),
       isSkipped: () => threads > series.last,
@@ -100,8 +109,9 @@ function entrantsOf(subject: Subject, plan: Plan, results: Results, session: Ses
     }));
   const { leadIn, slices } = turnOf(counts, { rounds, run: 1 });
   const turnSeconds = [...leadIn, ...slices].reduce((sum, { count }) => sum + secondsOn(count, subject) / rounds, 0);
-  const measure: Entrant["measure"] = (cluster, run) => measureTurn(series, counts, { cluster, run }, session);
-  return [{ name, variant, use, floods, turnSeconds, runsAlone, measure }];
+  const measure: CoresTreatment["measure"] = (cluster, run) => measureTurn(series, counts, { cluster, run }, session);
+  const block = runsAlone && nameOf(variant.traits);
+  return [{ ...healthyCluster(variant, use, session), floods, turnSeconds, block, measure }];
 }
 
 /** The estimated time of one measurement. A faster node needs more commands signed beforehand. */
@@ -147,7 +157,9 @@ function endIfLimited(series: Series, floods: readonly MeasuredSlice[]): void {
   series.last = count;
   const whose = threads.includes("generator") ? "the load generator" : "a node";
   const where = `${count} ${xNameOf(series.plan)}`;
-  series.results.notes.push(`${series.name}: the series ends at ${where}, where one thread of ${whose} limits it.`);
+  series.results.notes.push(
+    `${nameOf(series.variant.traits)}: the series ends at ${where}, where one thread of ${whose} limits it.`,
+  );
 }
 
 export function xNameOf({ processors }: Pick<Plan, "processors">): string {
@@ -160,17 +172,15 @@ async function measureSlice(series: Series, cluster: SweptCluster, { count, mask
   const observable = { ...cluster, ...(mask && { mask: { cores: count, isShared: spare.length === 0 } }) };
   const pids = series.hasThreadRows ? cluster.pids : [];
   const measured: MeasuredSlice[] = [];
-  for (const [sending, flood] of Object.entries(series.floods)) {
-    const name = labelled(series.name, sending);
-    const traits = { ...series.variant.traits, ...(sending !== "" && batchingOf(flood)) };
-    const measurement = {
-      name: `${name}, ${xNameOf(plan)}=${count}`,
-      traits: { ...traits, ...(mask && { cores: count }) },
-    };
+  const floods = floodsOf(series.floods);
+  for (const { sending, flood } of floods) {
+    const name = labelled(nameOf(series.variant.traits), floods.length > 1 ? batchingNameOf(flood) : "");
+    const traits = { ...series.variant.traits, ...(floods.length > 1 && sendingTraits[sending]) };
+    const counted = { ...traits, ...(mask ? { cores: count } : { threads: count }) };
     const journal = createJournal();
     const cpuBefore = process.cpuUsage();
     const { result, us } = await busiestDuring(pids, () =>
-      observe(observable, shortened(flood, rounds), measurement, journal),
+      observe(observable, shortened(flood, rounds), counted, journal),
     );
     const seen = at(journal.observations, 0);
     const { user, system } = process.cpuUsage(cpuBefore);
@@ -182,8 +192,8 @@ async function measureSlice(series: Series, cluster: SweptCluster, { count, mask
   return measured;
 }
 
-function batchingOf({ batched }: Flood): Traits {
-  return { batching: batched ? "client" : "leader" };
+function batchingNameOf({ batched }: Flood): string {
+  return batched ? "client batching" : "leader batching";
 }
 
 function shortened(flood: Flood, rounds: number): Flood {
@@ -239,19 +249,17 @@ function layoutsOf({ settings }: Session): readonly string[] {
   return settings.get("threads.layout") ?? layouts;
 }
 
-export function validatorEntrants(plan: Plan, results: Results, session: Session): Entrant[] {
+export function validatorTreatments(plan: Plan, results: Results, session: Session): CoresTreatment[] {
   const { flags, processors = [], nodeCounts, extents } = plan;
   if (flags.workload === "balances") return [];
   const subjectOf = (layout: string, counts: readonly number[], set: readonly string[]): Subject => ({
-    name: `${validatorSeries}, ${layout}`,
     variant: {
-      label: "",
       traits: { subject: "validator", layout },
       nodes: 1,
       set: equalWorkSettings([...set, `threads.layout=${layout}`]),
     },
     use: { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator },
-    floods: { "": { batched: true, ...extents.measured } },
+    floods: { batched: { batched: true, ...extents.measured } },
     counts,
     spare: processors.slice(Math.max(...counts), plan.cores),
     hasThreadRows: layout === "spread" && threadsObstacle() === undefined,
@@ -263,7 +271,7 @@ export function validatorEntrants(plan: Plan, results: Results, session: Session
     const set = session.set.filter((setting) => !/^(threads\.layout|verifier\.threads)=/.test(setting));
     subjects.unshift(subjectOf(maskless.layout, [maskless.threads], set));
   }
-  return subjects.flatMap((subject) => entrantsOf(subject, plan, results, session));
+  return subjects.flatMap((subject) => treatmentsOf(subject, plan, results, session));
 }
 
 function clusterSubject(plan: Plan, session: Session, set: readonly string[], inFlight?: number): Subject {
@@ -274,10 +282,9 @@ function clusterSubject(plan: Plan, session: Session, set: readonly string[], in
     open: inFlight && Math.max(inFlight, workload.keys),
   });
   return {
-    name: `${flags.nodes} nodes`,
-    variant: { label: "", traits: { subject: "cluster" }, nodes: flags.nodes, set },
+    variant: { traits: { subject: "cluster", nodes: flags.nodes }, nodes: flags.nodes, set },
     use: { ...flags, workload },
-    floods: { "client batching": batched, "leader batching": single },
+    floods: { batched, single },
     counts: plan.processors === undefined ? plan.nodeCounts : plan.counts,
     spare: [],
     hasThreadRows: false,
@@ -287,38 +294,30 @@ function clusterSubject(plan: Plan, session: Session, set: readonly string[], in
   };
 }
 
-export function clusterEntrants(plan: Plan, results: Results, session: Session): Entrant[] {
+export function clusterTreatments(plan: Plan, results: Results, session: Session): CoresTreatment[] {
   const fewestCores = plan.processors === undefined ? plan.cores : Math.min(...plan.counts);
   const set = equalWorkSettings(session.set, { nodes: plan.flags.nodes, fewestCores });
-  return entrantsOf(clusterSubject(plan, session, set, clusterInFlight), plan, results, session);
+  return treatmentsOf(clusterSubject(plan, session, set, clusterInFlight), plan, results, session);
 }
 
-export function threadsEntrants(plan: Plan, results: Results, session: Session): Entrant[] {
+export function threadsTreatments(plan: Plan, results: Results, session: Session): CoresTreatment[] {
   if (!layoutsOf(session).includes("spread") || threadsObstacle() !== undefined) return [];
   const { variant, use, floods } = clusterSubject(plan, session, [...session.set, "threads.layout=spread"]);
-  const name = `${variant.nodes} nodes, spread`;
-  const traits: Traits = { ...variant.traits, layout: "spread" };
-  const measureThreads: Entrant["measure"] = async (cluster, run) => {
+  const spread = withMoreTraits(variant, { layout: "spread" });
+  const measure: CoresTreatment["measure"] = async (cluster, run) => {
     session.say(`run ${run} of ${plan.runs}: a cluster with a thread for each actor`);
-    for (const [series, flood] of Object.entries(floods)) {
+    for (const { sending, flood } of floodsOf(floods)) {
+      const series = batchingNameOf(flood);
       const { result, us } = await busiestDuring(cluster.pids, () =>
-        observe(cluster, flood, { name: labelled(name, series), traits }, session.journal),
+        observe(cluster, flood, { ...spread.traits, ...sendingTraits[sending] }, session.journal),
       );
-      results.rows.push(...threadRows({ series, traits: batchingOf(flood), run }, us, result.commands));
+      results.rows.push(...threadRows({ series, traits: sendingTraits[sending], run }, us, result.commands));
       for (const [metric, unit, value] of refusalFigures(result))
         results.rows.push({ series, xName: "layout", x: "spread", run, metric, unit, value });
     }
   };
-  return [
-    {
-      name,
-      variant: { ...variant, traits },
-      use,
-      floods: Object.values(floods),
-      runsAlone: true,
-      measure: measureThreads,
-    },
-  ];
+  const block = nameOf(spread.traits);
+  return [{ ...healthyCluster(spread, use, session), floods: Object.values(floods), block, measure }];
 }
 
 /** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */

@@ -1,0 +1,118 @@
+/** The figures and the samples of one run of `juno bench recovery`. */
+
+import { waitMetric } from "../../data/metrics.ts";
+import type { Figure, Row } from "../../data/series.ts";
+import { labelled } from "../../data/series.ts";
+import type { FaultKind } from "../../faults/fault.ts";
+import { othersMetric } from "../../faults/fault.ts";
+import type { EndedFault } from "../../faults/faulty-cluster.ts";
+import type { Timeline } from "../../faults/timeline.ts";
+import type { Answer, OpenLoop } from "../../load/open-loop.ts";
+import { longestWaitMs } from "../../load/open-loop.ts";
+import { victimSeries } from "./recovery-pictures.ts";
+
+export const binMs = 50;
+
+export type Recovery = {
+  /** From the kill to the first answer to a command that was due after it, which only a new leader can commit. */
+  readonly gapMs: number;
+  /** The longest time without any answer that ends after the kill. */
+  readonly silenceMs: number;
+  /** Commands that were due before the kill and answered after it. */
+  readonly caught: number;
+  /** The longest latency of a command that was answered after the kill. */
+  readonly longestMs: number;
+};
+
+/** The figures of the table. `secondsAfter` is the planned length of the load after the fault. */
+export function recoveryFigures(
+  { loop, faultMs, ended, regional }: Timeline,
+  recovery: Recovery,
+  kind: FaultKind,
+  secondsAfter: number,
+): Figure[] {
+  const own = kind.culprit === "leader" ? gapFigures(recovery) : [rateFigure(loop, faultMs, secondsAfter)];
+  const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
+  const others: Figure[] = ended.victim === undefined ? [] : [[othersMetric, "ms", recovery.longestMs]];
+  return [...own, [waitMetric, "ms", longestMs], ...others, ...ended.figures, ...regional];
+}
+
+export function recoverySamples({ loop, faultMs, ended }: Timeline, run: number): Row[] {
+  return [...binRows(loop, faultMs, run), ...latencyRows(loop.answers, faultMs, run), ...victimRows(ended, run)];
+}
+
+function gapFigures({ gapMs, silenceMs, caught }: Recovery): Figure[] {
+  return [
+    ["gap from the fault to the next commit", "ms", gapMs],
+    ["longest silence", "ms", silenceMs],
+    ["commands caught by the fault", "commands", caught],
+  ];
+}
+
+function rateFigure({ answers }: OpenLoop, faultMs: number, seconds: number): Figure {
+  const during = answers.filter(({ answeredMs }) => answeredMs > faultMs && answeredMs <= faultMs + 1000 * seconds);
+  return ["honest rate during the fault", "commands/s", during.length / seconds];
+}
+
+function victimRows({ victim, beganAt }: EndedFault, run: number): Row[] {
+  if (victim === undefined) return [];
+  const rows = latencyRows(victim.answers, beganAt - victim.startedAt, run);
+  return rows.map((row) => ({ ...row, series: labelled(row.series, victimSeries), traits: { isVictim: true } }));
+}
+
+/** Undefined if no command that was due after the kill was answered. */
+export function recoveryOf(answers: readonly Answer[], killedMs: number): Recovery | undefined {
+  const times = answers.map(({ answeredMs }) => answeredMs).sort((a, b) => a - b);
+  const next = answers.filter(({ dueMs }) => dueMs > killedMs).map(({ answeredMs }) => answeredMs);
+  if (next.length === 0) return undefined;
+  const afterKill = answers.filter(({ answeredMs }) => answeredMs > killedMs);
+  let silenceMs = 0;
+  for (const [i, time] of times.entries()) {
+    if (time > killedMs) silenceMs = Math.max(silenceMs, time - (times[i - 1] ?? 0));
+  }
+  return {
+    gapMs: least(next) - killedMs,
+    silenceMs,
+    caught: afterKill.filter(({ dueMs }) => dueMs <= killedMs).length,
+    longestMs: longestWaitMs({ answers: afterKill }),
+  };
+}
+
+/** Works for any number of values, where `Math.min(...values)` overflows the stack. */
+function least(values: readonly number[]): number {
+  return values.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
+}
+
+/** Answers a second in bins of 50 ms; time 0 is the kill. */
+export function binRows(loop: Pick<OpenLoop, "answers" | "endedMs">, killedMs: number, run: number): Row[] {
+  const first = Math.floor(-killedMs / binMs);
+  const last = Math.floor((loop.endedMs - killedMs) / binMs);
+  const bins = new Map(Array.from({ length: last - first + 1 }, (_, i) => [first + i, 0]));
+  for (const { answeredMs } of loop.answers) {
+    const bin = Math.floor((answeredMs - killedMs) / binMs);
+    bins.set(bin, (bins.get(bin) ?? 0) + 1);
+  }
+  return [...bins].map(([bin, count]) => ({
+    series: `run ${run}`,
+    xName: "time from the kill (ms)",
+    x: bin * binMs,
+    run,
+    metric: "throughput",
+    unit: "commands/s",
+    value: count * (1000 / binMs),
+  }));
+}
+
+/** The longest latency of the commands that were due in each bin; time 0 is the fault. */
+export function latencyRows(answers: readonly Answer[], faultMs: number, run: number): Row[] {
+  const bins = Map.groupBy(answers, ({ dueMs }) => Math.floor((dueMs - faultMs) / binMs));
+  return [...bins].map(([bin, due]) => ({
+    series: `run ${run}`,
+    xName: "time from the fault (ms)",
+    x: bin * binMs,
+    run,
+    metric: "latency",
+    unit: "ms",
+    value: longestWaitMs({ answers: due }),
+  }));
+}
