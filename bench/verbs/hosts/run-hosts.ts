@@ -63,6 +63,7 @@ export async function runInBridge(
   child.stdout?.pipe(stdout, { end: false });
   child.stderr?.pipe(stderr, { end: false });
   using _stopping = addAbortListener(signal, () => askToStop(child));
-  const [code] = await once(child, "close");
+  const [code, endedBy] = await once(child, "close");
+  if (endedBy !== null) stderr.write(`${job.name}: the measuring process was ended by ${endedBy}\n`);
   return { ok: true, value: code ?? exitCodes.failed };
 }
