@@ -15,8 +15,7 @@ import type { Traits } from "../data/traits.ts";
 import { nameOf } from "../data/traits.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import type { Subject, Treatment, TreatmentPlan } from "../experiment/treatment.ts";
-import { generatorOf } from "../load/generator.ts";
+import type { Treatment, TreatmentPlan } from "../experiment/treatment.ts";
 import type { WorkloadFlags } from "../load/load-flags.ts";
 import { floodSeconds, warmUpCommands } from "../load/measure-flood.ts";
 import { demoOf, settingsOf, type Workload, workloadOf } from "../load/workloads.ts";
@@ -25,8 +24,8 @@ import { runsTitle } from "../report/titles.ts";
 import { findEtcd } from "../testbed/peers/etcd-cluster.ts";
 import { hasH2load } from "../testbed/peers/h2load.ts";
 import { findPostgres } from "../testbed/peers/postgres-cluster.ts";
-import type { PeerLoad, Systems } from "./peers/systems.ts";
-import { byH2load, measures, members, startSystems, valueLength } from "./peers/systems.ts";
+import type { PeerLoad, PeersSubject, Systems } from "./peers/systems.ts";
+import { byH2load, measures, members, shareSystems, valueLength } from "./peers/systems.ts";
 import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type PeersFlags = CommonFlags &
@@ -40,7 +39,6 @@ const full = { runs: 3, leadInSeconds: 3, rates: [500, 1000], seconds: floodSeco
 const quick = { runs: 2, leadInSeconds: 0, rates: [100], seconds: 0.5 };
 type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[]; readonly headlineSeconds?: number };
 
-type PeersSubject = Subject & { readonly systems: Systems };
 type SystemName = keyof typeof measures;
 
 export const peersBenchmark: Benchmark<PeersOptions> = {
@@ -79,24 +77,7 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
   if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
   const postgres = found.ok ? found.value : undefined;
   const loads = loadsOf(workload, flags.workload === undefined, sizes.rates);
-  await using cleaning = new AsyncDisposableStack();
-  let starting: Promise<Map<Workload, Systems>> | undefined;
-  let hasStarted = false;
-  const start = async (load: PeerLoad): Promise<PeersSubject> => {
-    starting ??= startSystems(new Set(loads.map((each) => each.workload)), postgres, cleaning, session);
-    const systems = (await starting).get(load.workload);
-    if (systems === undefined) throw new Error("assert: each workload has its systems");
-    hasStarted = true;
-    const { juno, driver } = systems;
-    const generators = [generatorOf(driver, juno.signal)];
-    return {
-      systems,
-      generators,
-      signal: juno.signal,
-      cpuMs: juno.cpuMs,
-      [Symbol.asyncDispose]: async () => undefined,
-    };
-  };
+  await using shared = shareSystems(loads, postgres, session);
   const rows = session.keptRows();
   const treatments = loads.map((load, place): Treatment<PeersSubject> => {
     const names = systemsFor(load, postgres !== undefined);
@@ -105,14 +86,15 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
       variant: { traits: load.traits, nodes: members, set: session.set },
       workload: load.workload,
       lifetime: "external",
-      start: () => start(load),
-      // If the systems have failed to start, the first load has reported that.
-      isSkipped: () => place > 0 && !hasStarted,
+      start: () => shared.subjectOf(load),
+      isSkipped: shared.hasFailed,
       ...(flags.quick ? { floods: [] } : warmUpOf(load, place === 0)),
       turnSeconds: names.length * (sizes.leadInSeconds + seconds),
       measure: async ({ systems }, run) => {
-        rows.push(...rowsOf(run, load, await measureEach(names, systems, load, { ...sizes, seconds }, session)));
-        session.say(`run ${run} of ${sizes.runs}, ${nameOf(load.traits)}: done`);
+        const figures = await measureEach(names, systems, load, { ...sizes, seconds }, session);
+        rows.push(...rowsOf(run, load, figures));
+        const rates = [...figures].map(([name, [rate]]) => `${name} ${Math.round(rate?.[2] ?? 0)}/s`);
+        session.say(`run ${run} of ${sizes.runs}, ${nameOf(load.traits)}: ${rates.join("; ")}`);
       },
     };
   });

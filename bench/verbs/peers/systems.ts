@@ -10,6 +10,7 @@ import type { Figure } from "../../data/series.ts";
 import type { Traits } from "../../data/traits.ts";
 import { observe } from "../../experiment/observe.ts";
 import type { Session } from "../../experiment/session.ts";
+import type { Subject } from "../../experiment/treatment.ts";
 import { generatorOf } from "../../load/generator.ts";
 import { createLatencyHistogram, recordMs } from "../../load/hdr.ts";
 import type { Load, LoadFigures } from "../../load/keep-open.ts";
@@ -44,10 +45,42 @@ export type Systems = Others & Loaded;
 
 type System = BenchCluster | EtcdCluster | PostgresCluster;
 
-/** Starts all systems, which end with `cleaning`. A workload with an application gets a cluster of its own. */
-export async function startSystems(
+/** For the driver, which warms Juno up. */
+export type PeersSubject = Subject & { readonly systems: Systems };
+
+type FoundPostgres = Parameters<typeof startPostgresCluster>[0];
+
+export type SharedSystems = AsyncDisposable & {
+  /** The first call starts the systems of all loads. */
+  readonly subjectOf: (load: PeerLoad) => Promise<PeersSubject>;
+  readonly hasFailed: () => boolean;
+};
+
+export function shareSystems(
+  loads: readonly PeerLoad[],
+  postgres: FoundPostgres | undefined,
+  session: Session,
+): SharedSystems {
+  const cleaning = new AsyncDisposableStack();
+  let started: Map<Workload, Systems> | undefined;
+  let hasTried = false;
+  const subjectOf = async ({ workload }: PeerLoad): Promise<PeersSubject> => {
+    hasTried = true;
+    started ??= await startSystems(new Set(loads.map((load) => load.workload)), postgres, cleaning, session);
+    const systems = started.get(workload);
+    if (systems === undefined) throw new Error("assert: each workload has its systems");
+    const { signal, cpuMs } = systems.juno;
+    const generators = [generatorOf(systems.driver, signal)];
+    return { systems, generators, signal, cpuMs, [Symbol.asyncDispose]: async () => undefined };
+  };
+  const hasFailed = (): boolean => hasTried && started === undefined;
+  return { subjectOf, hasFailed, [Symbol.asyncDispose]: () => cleaning.disposeAsync() };
+}
+
+/** A workload with an application gets a cluster of its own. */
+async function startSystems(
   workloads: ReadonlySet<Workload>,
-  postgresFound: Parameters<typeof startPostgresCluster>[0] | undefined,
+  postgresFound: FoundPostgres | undefined,
   cleaning: AsyncDisposableStack,
   session: Session,
 ): Promise<Map<Workload, Systems>> {
