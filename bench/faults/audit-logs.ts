@@ -82,8 +82,13 @@ async function fullStatus({ layout, signal }: BenchCluster, name: string): Promi
 }
 
 /** Waits until all running nodes but the culprit have the same log and state, and returns their statuses. */
-export async function untilAgreed(cluster: BenchCluster, culprit: number | undefined): Promise<NodeStatus[]> {
-  const deadline = performance.now() + agreeWithinMs;
+export async function untilAgreed(
+  cluster: BenchCluster,
+  culprit: number | undefined,
+  patience: number,
+): Promise<NodeStatus[]> {
+  const withinMs = patience * agreeWithinMs;
+  const deadline = performance.now() + withinMs;
   while (performance.now() < deadline) {
     const honest = (await freshStatuses(cluster)).filter(({ id }) => id !== culprit);
     if (haveSameEnd(honest)) {
@@ -92,5 +97,5 @@ export async function untilAgreed(cluster: BenchCluster, culprit: number | undef
     }
     await sleep(100, undefined, { signal: cluster.signal });
   }
-  throw new Error(`the honest nodes did not reach the same log index within ${agreeWithinMs / 1000} s`);
+  throw new Error(`the honest nodes did not reach the same log index within ${withinMs / 1000} s`);
 }

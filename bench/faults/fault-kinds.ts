@@ -20,7 +20,7 @@ export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
   },
   equivocate: { title: "The leader signs two different logs", ...lying, begin: equivocate },
   forge: { title: "The leader forges a command", ...lying, begin: forge },
-  censor: { title: "The leader ignores one client", ...lying, needsDemo: true, isGradual: true, begin: censor },
+  censor: { title: "The leader ignores one client", ...lying, needsDemo: true, begin: censor },
   "noisy-validator": {
     title: "A follower floods its peers",
     culprit: "follower",
@@ -37,7 +37,7 @@ export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
     prepare: prepareNoisyClients,
     begin: noisyClients,
   },
-  restart: { title: "A follower is killed and restarts", isGradual: true, begin: restartFollower },
+  restart: { title: "A follower is killed and restarts", begin: restartFollower },
 };
 
 export function isPossibleHere(fault: Fault): boolean {

@@ -18,7 +18,7 @@ export type FaultKind = {
   readonly needsDemo?: true;
   /** It suspends a process, which Windows cannot do. */
   readonly suspends?: true;
-  /** The cluster goes on committing, so the fault takes longer to show. */
+  /** The cluster goes on committing and need not react, so the load lasts for a least time in which the fault can show. */
   readonly isGradual?: true;
   /** The leader only stops. `recovery` does not audit these faults, so they also run with a pruned log. */
   readonly onlyStops?: true;
@@ -35,6 +35,8 @@ export type Stage = {
   readonly spare: number;
   /** The longest round trip that relays add between two nodes. */
   readonly roundTripMsMax: number;
+  /** How many times longer than by default the nodes wait for a leader, and at least 1. Waits for the cluster grow by it. */
+  readonly patience: number;
   /** Is disposed before the cluster stops. */
   readonly cleaning: AsyncDisposableStack;
 };

@@ -9,10 +9,13 @@
  */
 
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
+import { electionTimeoutMsDefault } from "../../config/settings/node-keys.ts";
 import { at } from "../data/at.ts";
 import type { Fault } from "../data/axes.ts";
 import { moduleFile } from "../data/installation.ts";
 import { victimMetric } from "../data/metrics.ts";
+import { mustHave } from "../data/must-have.ts";
 import type { Figure } from "../data/series.ts";
 import type { Session } from "../experiment/session.ts";
 import type { Use, VariantCluster } from "../experiment/start-variant.ts";
@@ -45,6 +48,7 @@ export type BegunFault = {
 /** It has no last audit, since each fault ends with its own. */
 export type FaultyCluster = Omit<VariantCluster, "finish"> & {
   readonly kind: FaultKind;
+  readonly patience: Stage["patience"];
   /** The load goes on for at most so long until the fault is settled. It grows with the cluster's timeouts. */
   readonly settleMsMax: number;
   /** To be called after the warm-up, while no command is in flight. */
@@ -85,7 +89,8 @@ export async function startFaultyCluster(
   const { record } = cluster;
   const roundTripMsMax = Math.max(2 * (variant.delay ?? 0), ...(use.workload.regions?.roundTripMs.flat() ?? []));
   const cleaning = starting.use(new AsyncDisposableStack());
-  const stage: Stage = { cluster, program, spare: keys, roundTripMsMax, cleaning };
+  const patience = patienceOf(cluster, variant);
+  const stage: Stage = { cluster, program, spare: keys, roundTripMsMax, patience, cleaning };
   await kind.prepare?.(stage);
   const balanceAt = (index: number): Promise<number> => readBalance(cluster, index);
   const prepareRun = async (): Promise<FaultRun> => {
@@ -94,7 +99,7 @@ export async function startFaultyCluster(
     const balanceBefore = use.workload.name === "demo" ? await balanceAt(after) : undefined;
     const audit: FaultRun["audit"] = async (answered, { culprit, lines, checkLog }) => {
       session.say("Auditing the honest nodes' logs and states.");
-      const honest = await withCause(untilAgreed(cluster, culprit), cluster.signal);
+      const honest = await withCause(untilAgreed(cluster, culprit, patience), cluster.signal);
       // Before the audit stops a node.
       const growth =
         balanceBefore === undefined ? undefined : (await balanceAt(at(honest, 0).appliedIndex)) - balanceBefore;
@@ -106,9 +111,15 @@ export async function startFaultyCluster(
     return { begin: () => beginFault(kind, stage, session), audit };
   };
   const kept = starting.move();
-  const settleMsMax = unscaledSettleMsMax * Math.max(1, record.timeoutScale);
+  const settleMsMax = unscaledSettleMsMax * patience;
   const { finish: _, ...unfinished } = cluster;
-  return { ...unfinished, kind, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  return { ...unfinished, kind, patience, settleMsMax, prepareRun, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+function patienceOf({ layout, record }: VariantCluster, { set }: Variant): number {
+  const overrides = Object.fromEntries(set.map((setting) => setting.split("=")));
+  const { electionTimeoutMs } = mustHave(readNodeConfig(at(layout.nodes, 0).config, {}, overrides)).consensus;
+  return Math.max(1, (record.timeoutScale * electionTimeoutMs[1]) / electionTimeoutMsDefault[1]);
 }
 
 async function beginFault(kind: FaultKind, stage: Stage, { say }: Session): Promise<BegunFault> {

@@ -13,7 +13,9 @@ import { keepersOf, noEvidenceLine } from "./stored-evidence.ts";
 
 const askProgramMs = 100;
 /** Too few commands to change the load. */
-const victimLoad = { rate: 10, seconds: 1, drainSeconds: 60 };
+const victimLoad = { rate: 10, seconds: 1 };
+/** With the default timeouts. */
+const victimDrainSeconds = 60;
 
 export async function equivocate(scene: Scene): Promise<RunningFault> {
   const { isSettled, stop } = await startLying("equivocate", scene);
@@ -59,7 +61,8 @@ export async function censor(scene: Scene): Promise<RunningFault> {
   const { isSettled, stop } = await startLying("censor", scene);
   const lastsUntil = (): number => (loadEnd.aborted ? 0 : performance.now() + 500);
   const send = async (): Promise<void> => void (await client.send(smallCommand));
-  const sending = runOpenLoop({ send }, { ...victimLoad, lastsUntil, signal });
+  const drainSeconds = scene.patience * victimDrainSeconds;
+  const sending = runOpenLoop({ send }, { ...victimLoad, drainSeconds, lastsUntil, signal });
   // `end` reports a failure.
   sending.catch(() => undefined);
   const end: RunningFault["end"] = async () => {

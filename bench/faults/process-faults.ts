@@ -152,11 +152,11 @@ export async function restartFollower(scene: Scene): Promise<RunningFault> {
  * the longest round trip, since a distant follower is always that far behind under load.
  */
 export async function untilCaughtUp(
-  { leader, follower, roundTripMsMax }: Pick<Scene, "leader" | "follower" | "roundTripMsMax">,
+  { leader, follower, roundTripMsMax, patience }: Pick<Scene, "leader" | "follower" | "roundTripMsMax" | "patience">,
   status: Machine["status"],
   signal: AbortSignal,
 ): Promise<number> {
-  const deadline = performance.now() + catchUpMsMax;
+  const deadline = performance.now() + patience * catchUpMsMax;
   while (performance.now() < deadline) {
     const wanted = (await status(leader.name)).appliedIndex;
     await sleep(askNodeMs + roundTripMsMax, undefined, { signal });
@@ -164,5 +164,5 @@ export async function untilCaughtUp(
     if (pid === follower.pid) throw notHappened(`${follower.name} still has its first process`);
     if (appliedIndex >= wanted) return wanted;
   }
-  throw new Error(`${follower.name} did not catch up within ${catchUpMsMax / 1000} s`);
+  throw new Error(`${follower.name} did not catch up within ${(patience * catchUpMsMax) / 1000} s`);
 }

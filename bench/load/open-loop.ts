@@ -41,12 +41,15 @@ export type OpenLoop = {
   readonly firstError?: string | undefined;
 };
 
+/** A loop that is still sending. */
+export type LoopSoFar = Pick<OpenLoop, "startedAt" | "answers" | "refused"> & { readonly unanswered: () => number[] };
+
 export type OpenLoopOptions = {
   /** Commands a second. */
   readonly rate: number;
   readonly seconds: number;
   /** The loop also lasts until this time of `performance.now`, which may grow while it runs. */
-  readonly lastsUntil?: () => number;
+  readonly lastsUntil?: (soFar: LoopSoFar) => number;
   /** Time to wait for answers after the last command. */
   readonly drainSeconds: number;
   readonly signal: AbortSignal;
@@ -70,6 +73,7 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
   let onAllAnswered = (): void => undefined;
   const startedAt = performance.now();
   const elapsed = (): number => performance.now() - startedAt;
+  const unanswered = (): number[] => [...open].map((number) => dueAt(rate, number));
 
   function recordAnswer(number: number, isOk: boolean): void {
     if (isOk) answers.push({ dueMs: dueAt(rate, number), answeredMs: elapsed() });
@@ -81,7 +85,7 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
   /** Sends all commands that are due now, each in its own message, with the keys in turn. */
   function sendDue(): void {
     const due = dueCount(rate, elapsed());
-    const leastMs = (options.lastsUntil?.() ?? startedAt) - startedAt;
+    const leastMs = (options.lastsUntil?.({ startedAt, answers, refused, unanswered }) ?? startedAt) - startedAt;
     total = Math.max(total, Math.round((rate * leastMs) / 1000));
     const until = Math.min(total, due);
     while (sent < until) {
@@ -114,8 +118,8 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
       sleep(drainSeconds * 1000, undefined, { signal: AbortSignal.any([signal, waited.signal]) }),
     ]);
     waited.abort();
-    const unanswered = [...open].map((number) => dueAt(rate, number));
-    return { startedAt, sent, answers: [...answers], unanswered, lateMs, endedMs: elapsed(), refused, firstError };
+    const outcomes = { answers: [...answers], unanswered: unanswered(), refused, firstError };
+    return { startedAt, sent, lateMs, endedMs: elapsed(), ...outcomes };
   } catch (error) {
     signal.throwIfAborted();
     throw error;

@@ -2,7 +2,6 @@
 
 import type { Fault } from "../data/axes.ts";
 import { waitMetric } from "../data/metrics.ts";
-import { advisedScale } from "../data/regions.ts";
 import type { Measured } from "../data/run-file.ts";
 import type { Row } from "../data/series.ts";
 import { labelled } from "../data/series.ts";
@@ -15,13 +14,14 @@ import { faultKinds } from "../faults/fault-kinds.ts";
 import type { FaultyCluster } from "../faults/faulty-cluster.ts";
 import { faultyCluster } from "../faults/faulty-cluster.ts";
 import type { TimelinePlan } from "../faults/timeline.ts";
-import { runTimeline } from "../faults/timeline.ts";
+import { runTimeline, usualSecondsOf } from "../faults/timeline.ts";
 import type { Flood } from "../load/generator.ts";
 import type { WarmUp } from "../load/keep-open.ts";
 import type { SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { settingsOf } from "../load/workloads.ts";
 import { timeText } from "../report/story-words.ts";
 import { sharedWorkloadOf } from "../testbed/local-generators.ts";
+import { calmMetrics, calmWarnings } from "./faults/calm-report.ts";
 import { binMs, recoveryFigures, recoveryOf, recoverySamples } from "./faults/recovery-figures.ts";
 import { pictures } from "./faults/recovery-pictures.ts";
 import type { Benchmark } from "./run-benchmark.ts";
@@ -34,16 +34,17 @@ export type RecoveryFlags = CommonFlags &
     readonly warmUp?: number;
   };
 
-const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
-/** An election may take longer than `secondsAfter`; late answers are waited for in any case. */
-const quick = { runs: 1, secondsBefore: 1, secondsAfter: 3 };
-/** Followers need longer to notice a leader that still commits, and noise needs time to show its effect. */
-const secondsAfterGradual = 12;
+/** Followers need a while to notice a leader that still commits, and noise needs time to show its effect. */
+const full = { runs: 5, secondsBefore: 2, gradualSeconds: 12 };
+const quick = { runs: 1, secondsBefore: 1, gradualSeconds: 3 };
 export const warmUpFloods: readonly Flood[] = [{ batched: false, open: 256 }];
 export const shortWarmUp: WarmUp = { count: 500 };
 const queriesNote = "the workload's queries count towards the rate, but are not in the figures: they need no leader.";
 
-export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
+/** Notes say if a run was not calm. */
+const headline = new RegExp(`^(?!${Object.values(calmMetrics).join("|")})`);
+
+export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline, measure, pictures };
 
 async function measure(flags: RecoveryFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
@@ -54,18 +55,16 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     session,
   );
   const variants = variantsOf(flags, session);
-  const hasGradual = faults.some((fault) => faultKinds[fault].isGradual);
-  // Between regions, the timeouts are longer.
-  const moreSeconds = flags.quick ? 0 : base.secondsAfter * (advisedScale(session.regions) - 1);
-  const plan: TimelinePlan = {
+  const { secondsBefore, gradualSeconds } = base;
+  const planOf = (fault: Fault): TimelinePlan => ({
     rate,
-    secondsBefore: base.secondsBefore,
-    secondsAfter: moreSeconds + (hasGradual && !flags.quick ? secondsAfterGradual : base.secondsAfter),
-  };
+    secondsBefore,
+    secondsAfterMin: faultKinds[fault].isGradual ? gradualSeconds : 0,
+  });
   const collected = { rows: session.keptRows(), samples: session.keptRows("samples"), notes: new Set<string>(), runs };
   const treatments = variants.flatMap((variant) =>
     faults.map((fault) =>
-      treatmentOf(faultyCluster(fault, variant, { ...flags, workload }, session), plan, collected, session),
+      treatmentOf(faultyCluster(fault, variant, { ...flags, workload }, session), planOf(fault), collected, session),
     ),
   );
   const settings = {
@@ -73,14 +72,16 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     runs,
     fault: faults,
     ...settingsOf(workload),
-    ...plan,
+    rate,
+    secondsBefore,
     binMs,
     ...(flags.warmUp !== undefined && { warmUpSeconds: flags.warmUp }),
   };
   const usual = flags.quick ? shortWarmUp : "steady";
   const warmUp = flags.warmUp === undefined ? usual : { seconds: flags.warmUp };
   const measured = await runExperiment({ settings, treatments, runs, warmUp }, session);
-  return { ...measured, notes: [...collected.notes] };
+  const notCalm = calmWarnings(measured.rows).map((sentence) => sentence.replace(/^I/, "i"));
+  return { ...measured, notes: [...collected.notes, ...notCalm] };
 }
 
 type Collected = { readonly rows: Row[]; readonly samples: Row[]; readonly notes: Set<string>; readonly runs: number };
@@ -99,17 +100,19 @@ function treatmentOf(
     if (recovery === undefined) throw new Error(`run ${run}: no command was due after the fault; use a higher --rate`);
     for (const bin of recoverySamples(timeline, run))
       samples.push({ ...bin, series: labelled(name, bin.series), traits: { ...traits, ...bin.traits } });
-    const figures = recoveryFigures(timeline, recovery, cluster.kind, plan.secondsAfter);
+    const figures = recoveryFigures(timeline, recovery, cluster.kind);
     for (const [metric, unit, value] of figures)
       rows.push({ series: name, traits, xName: "", x: "", run, metric, unit, value });
     if (timeline.queries > 0) notes.add(queriesNote);
     if (traits?.fault === "slow" && timeline.ended.moments.replaced === undefined)
-      notes.add(`in run ${run}, the slow leader was not replaced while the load lasted, so the run has no such time.`);
+      notes.add(
+        `in run ${run} (${name}), the slow leader was not replaced while the load lasted, so the run has no such time.`,
+      );
     const longestMs = figures.find(([metric]) => metric === waitMetric)?.[2] ?? 0;
     const result = cluster.kind.onlyStops
       ? `gap ${Math.round(recovery.gapMs)} ms`
       : `longest wait ${timeText(longestMs)}`;
-    session.say(`run ${run} of ${runs}, ${name}: ${result}`);
+    session.say(`run ${run} of ${runs}, ${name}: ${result}${timeline.endsCalm ? "" : ", not calm at the end"}`);
   };
-  return { ...source, floods: warmUpFloods, turnSeconds: plan.secondsBefore + plan.secondsAfter, measure };
+  return { ...source, floods: warmUpFloods, turnSeconds: usualSecondsOf(plan), measure };
 }

@@ -223,6 +223,7 @@ test.serial("a distant follower counts as caught up, although it stays behind by
     leader: sampleStatus({ name: "leader" }),
     follower: sampleStatus({ name: "far" }),
     roundTripMsMax: 600,
+    patience: 1,
   };
   // One entry is applied each millisecond.
   const behindBy = (ms: number) => async (name: string) =>

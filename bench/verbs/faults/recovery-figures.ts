@@ -3,12 +3,14 @@
 import { waitMetric } from "../../data/metrics.ts";
 import type { Figure, Row } from "../../data/series.ts";
 import { labelled } from "../../data/series.ts";
+import { calmMs, levelMsOf } from "../../faults/calm.ts";
 import type { FaultKind } from "../../faults/fault.ts";
 import { othersMetric } from "../../faults/fault.ts";
 import type { EndedFault } from "../../faults/faulty-cluster.ts";
 import type { Timeline } from "../../faults/timeline.ts";
 import type { Answer, OpenLoop } from "../../load/open-loop.ts";
 import { longestWaitMs } from "../../load/open-loop.ts";
+import { calmFigures } from "./calm-report.ts";
 import { victimSeries } from "./recovery-pictures.ts";
 
 export const binMs = 50;
@@ -24,21 +26,25 @@ export type Recovery = {
   readonly longestMs: number;
 };
 
-/** The figures of the table. `secondsAfter` is the planned length of the load after the fault. */
-export function recoveryFigures(
-  { loop, faultMs, ended, regional }: Timeline,
-  recovery: Recovery,
-  kind: FaultKind,
-  secondsAfter: number,
-): Figure[] {
-  const own = kind.culprit === "leader" ? gapFigures(recovery) : [rateFigure(loop, faultMs, secondsAfter)];
+export function recoveryFigures(timeline: Timeline, recovery: Recovery, kind: FaultKind): Figure[] {
+  const { ended, regional } = timeline;
+  const own = kind.culprit === "leader" ? gapFigures(recovery) : [rateFigure(timeline)];
   const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
   const others: Figure[] = ended.victim === undefined ? [] : [[othersMetric, "ms", recovery.longestMs]];
-  return [...own, [waitMetric, "ms", longestMs], ...others, ...ended.figures, ...regional];
+  return [
+    ...own,
+    [waitMetric, "ms", longestMs],
+    ...others,
+    ...ended.figures,
+    ...levelFigures(timeline),
+    ...calmFigures(timeline),
+    ...regional,
+  ];
 }
 
-export function recoverySamples({ loop, faultMs, ended }: Timeline, run: number): Row[] {
-  return [...binRows(loop, faultMs, run), ...latencyRows(loop.answers, faultMs, run), ...victimRows(ended, run)];
+export function recoverySamples({ loop, drawnFromMs, faultMs, ended }: Timeline, run: number): Row[] {
+  const rows = [...binRows(loop, faultMs, run), ...latencyRows(loop.answers, faultMs, run)];
+  return [...rows.filter(({ x }) => Number(x) >= drawnFromMs - faultMs), ...victimRows(ended, run)];
 }
 
 function gapFigures({ gapMs, silenceMs, caught }: Recovery): Figure[] {
@@ -49,9 +55,21 @@ function gapFigures({ gapMs, silenceMs, caught }: Recovery): Figure[] {
   ];
 }
 
-function rateFigure({ answers }: OpenLoop, faultMs: number, seconds: number): Figure {
-  const during = answers.filter(({ answeredMs }) => answeredMs > faultMs && answeredMs <= faultMs + 1000 * seconds);
-  return ["honest rate during the fault", "commands/s", during.length / seconds];
+function rateFigure({ loop, faultMs, loadEndMs }: Timeline): Figure {
+  const during = loop.answers.filter(({ answeredMs }) => answeredMs > faultMs && answeredMs <= loadEndMs);
+  return ["honest rate during the fault", "commands/s", (1000 * during.length) / (loadEndMs - faultMs)];
+}
+
+/** They show by how much latency has stayed higher. */
+function levelFigures({ loop, drawnFromMs, faultMs, loadEndMs }: Timeline): Figure[] {
+  const beforeMs = levelMsOf(loop.answers, drawnFromMs, faultMs);
+  const last = loop.answers.filter(({ dueMs }) => dueMs >= loadEndMs - calmMs);
+  const lastMs = levelMsOf(last, 0, loop.endedMs);
+  if (beforeMs === undefined || lastMs === undefined) return [];
+  return [
+    ["p90 latency before the fault", "ms", beforeMs],
+    ["p90 latency at the end", "ms", lastMs],
+  ];
 }
 
 function victimRows({ victim, beganAt }: EndedFault, run: number): Row[] {

@@ -4,11 +4,14 @@ import type { Fault } from "../../data/axes.ts";
 import { waitMetric } from "../../data/metrics.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { labelled, ofMetric, type Row, type Spread, type Summary, spreadOf } from "../../data/series.ts";
+import { isSameVariant, variantLabel } from "../../data/traits.ts";
 import { type Moment, momentMetrics } from "../../faults/fault.ts";
 import { faultKinds, isAudited } from "../../faults/fault-kinds.ts";
 import { type Panel, type Picture, picture, samplePoints } from "../../report/charts.ts";
 import { timeText } from "../../report/story-words.ts";
-import { workloadTitle } from "../../report/titles.ts";
+import { loadTitle } from "../../report/titles.ts";
+import { calmWarnings } from "./calm-report.ts";
+
 export const victimSeries = "censored client";
 
 const limitText = "Limited by the time that followers need to notice the fault and elect a leader.";
@@ -37,11 +40,12 @@ export function pictures(file: RunFile): Picture[] {
   const runs = Number(settings.runs);
   const panels = waits.map((wait): Panel => {
     const { series, median } = wait;
-    const rows = latencies.filter((row) => faultOf(row) === faultOf(wait));
+    const rows = latencies.filter((row) => isSameVariant(row, wait));
     const own = summary.filter((figure) => figure.series === series);
     const lineOf = (row: Row): string => labelled(`run ${row.run}`, row.traits?.isVictim ? victimSeries : "");
+    const swept = variantLabel({ swept: wait.traits?.swept ?? {} });
     return {
-      title: `${faultKinds[faultOf(wait)].title}: longest wait ${Math.round(median).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
+      title: `${faultKinds[faultOf(wait)].title}${swept && ` (${swept})`}: longest wait ${Math.round(median).toLocaleString("en")} ms${runs === 1 ? "" : ", as the median of the runs"}`,
       width: 760,
       height: 150,
       x: { title: "when the command was due, in seconds from the fault (dashed)" },
@@ -57,11 +61,11 @@ export function pictures(file: RunFile): Picture[] {
       ],
     };
   });
-  const load = `${workloadTitle(settings)}, ${settings.rate} a second on ${settings.nodes} nodes${settings.regions ? " in emulated regions" : ""}; the slowest command of every ${settings.binMs} ms`;
+  const load = `${settings.rate} a second of ${loadTitle(settings)}; the slowest command of every ${settings.binMs} ms`;
   const faults = waits.map(faultOf);
   const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
   const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";
-  return [picture("recovery", setup, { question, load, limit }, panels, 1)];
+  return [picture("recovery", setup, { question, load, limit, warnings: calmWarnings(file.rows) }, panels, 1)];
 }
 
 /** A dashed line for each moment, at the median of the runs that had it. Each is lower than the one before, so that no label crosses a line. */

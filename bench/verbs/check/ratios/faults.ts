@@ -42,7 +42,11 @@ export const leaderRatios: RatioGroup = {
       const variant = { nodes: 4, set: [longTimeout, ...session.set] };
       await using cluster = await startFaultyCluster(kind, variant, { workload: demoOf(1) }, session);
       await warmUp(cluster, { floods: warmUpFloods, extent: shortWarmUp }, session);
-      const { loop, faultMs } = await runTimeline(cluster, { rate: 200, secondsBefore: 1, secondsAfter: 1 }, session);
+      const { loop, faultMs } = await runTimeline(
+        cluster,
+        { rate: 200, secondsBefore: 1, secondsAfterMin: 0 },
+        session,
+      );
       const recovery = recoveryOf(loop.answers, faultMs);
       if (recovery === undefined) throw new Error(`no command was due after ${by} to the leader`);
       return recovery.longestMs;
