@@ -15,6 +15,7 @@ import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { linkBytes } from "../testbed/links/network-namespace.ts";
 import { type NodeReading, watchOtherPrograms } from "../testbed/machine.ts";
 import type { OtherProgramsByHost } from "../testbed/remote/host-usage.ts";
+import { batchCosts } from "./batch-costs.ts";
 import { leaderFigures } from "./leader-figures.ts";
 import { regionFigures } from "./region-figures.ts";
 import { type Counted, countedBetween } from "./stages.ts";
@@ -46,6 +47,7 @@ export type Observed = FloodFigures & {
   /** The bytes of one command in a whole AE. */
   readonly entryBytes: number;
   readonly ofLeader: readonly Figure[];
+  readonly ofBatch: readonly Figure[];
   /** Of each node. */
   readonly durations: readonly Counted[];
   /** Empty without `--regions`. */
@@ -116,6 +118,7 @@ export async function observe(
     linkBytes: onLinks / figures.commands,
     entryBytes: spans.reduce((sum, span) => sum + span.batchBytes, 0) / figures.commands,
     ofLeader: leaderFigures(before, after, figures.commands),
+    ofBatch: batchCosts(before, after),
     durations: after.map(({ status }, node) => countedBetween(at(before, node).status, status)),
     regional: regionalOf(cluster, figures, [...before, ...after]),
   };

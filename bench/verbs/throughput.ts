@@ -49,7 +49,7 @@ const bytesMetric = "leader's bytes per command";
 
 export const throughputBenchmark: Benchmark<ThroughputFlags> = {
   name: "throughput",
-  headline: /^(throughput|latency p\d+ of|share of queries|estimated ceiling|leader's bytes)/,
+  headline: /^(throughput|latency p\d+ of|share of queries|estimated ceiling|leader's bytes)| per batch$/,
   nodes: "swept",
   measure,
   pictures,
@@ -83,6 +83,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       // The time of a thread that nodes share says nothing about one node on a machine of its own.
       if (flags.processes === undefined) row(ceilingMetric, "commands/s", figures.ceiling);
       row(bytesMetric, "bytes", figures.leaderBytes);
+      for (const figure of figures.ofBatch) row(...figure);
       row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
       row("latency p50 in the flood", "ms", figures.p50Ms);
       row("latency p99 in the flood", "ms", figures.p99Ms);

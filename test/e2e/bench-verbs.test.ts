@@ -57,7 +57,7 @@ test.serial("throughput", async (t) => {
     t.true(commands >= 50);
     isNear(t, commands / oneOf(rows, "length of the flood", series), oneOf(rows, "throughput", series));
   }
-  t.is(rows.length, 18);
+  t.is(rows.length, 22);
 });
 
 const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
