@@ -1,7 +1,7 @@
 /** Brings a run file of any version into today's form, as it is read. Its values stay as they were measured. */
 
 import { at } from "./at.ts";
-import type { Observation } from "./journal.ts";
+import type { ClusterRecord, Conditions, Observation } from "./journal.ts";
 import {
   ceilingMetric,
   type Stage,
@@ -19,8 +19,18 @@ import { labelled, ofMetric, type Row, type Summary } from "./series.ts";
 import { placement, type Setup } from "./setup.ts";
 import type { Measurement } from "./traits.ts";
 
-export function convertRunFile(saved: RunFile): RunFile {
-  const file = withKillNamed(saved);
+type Lacking<Item, Key extends keyof Item> = Omit<Item, Key> & Partial<Pick<Item, Key>>;
+
+/** A run file of any version. The optional fields came in versions 0.6 to 0.11. */
+export type SavedRun = Omit<RunFile, "conditions"> & {
+  readonly conditions?: Lacking<Pick<Conditions, "warmUps" | "parts">, "parts"> & {
+    readonly clusters: readonly Lacking<ClusterRecord, "voting" | "batchDelaysMs">[];
+    readonly observations: readonly Lacking<Observation, "held" | "isGatewayDeducted" | "omitsWaits">[];
+  };
+};
+
+export function convertRunFile(saved: SavedRun): RunFile {
+  const file = withKillNamed(withAllFields(saved));
   const shares = withUnansweredShares(file.summary, Number(file.settings.seconds ?? 1));
   const converted = withTraits({
     ...file,
@@ -28,6 +38,19 @@ export function convertRunFile(saved: RunFile): RunFile {
     summary: withCensoredWaits(withJoinedStages(withCeiling(shares))),
   });
   return withHostSizes({ ...converted, summary: converted.summary.map(withLastStageRenamed) });
+}
+
+export function withAllFields(saved: SavedRun): RunFile {
+  const { clusters = [], warmUps = [], observations = [], parts = [] } = saved.conditions ?? {};
+  // Before version 0.8, only Linux gives a thread's time without its waits.
+  const omitsWaits = (saved.setup.hosts ?? [saved.setup]).every(({ system }) => system.startsWith("Linux"));
+  const conditions = {
+    clusters: clusters.map((cluster) => ({ voting: [], batchDelaysMs: [], ...cluster })),
+    warmUps,
+    observations: observations.map((seen) => ({ held: {}, isGatewayDeducted: false, omitsWaits, ...seen })),
+    parts,
+  };
+  return { ...saved, conditions };
 }
 
 /** Before version 0.15, a plain `recovery` has no series, and names its figures after "the kill". */
@@ -46,9 +69,7 @@ function withKillNamed(file: RunFile): RunFile {
     summary: summary.map(renamed),
     rows: rows.map(renamed),
     samples: samples.map(renamed),
-    ...(conditions && {
-      conditions: { ...conditions, clusters: conditions.clusters.map(named), warmUps: conditions.warmUps.map(named) },
-    }),
+    conditions: { ...conditions, clusters: conditions.clusters.map(named), warmUps: conditions.warmUps.map(named) },
   };
 }
 
@@ -59,8 +80,8 @@ function withKillNamed(file: RunFile): RunFile {
 function withHostSizes(file: RunFile): RunFile {
   const { benchmark, settings, rows, conditions } = file;
   const hasSizes = ["hosts", "host-sizes"].includes(benchmark) && [settings.nodes].flat().length > 1;
-  if (!hasSizes || conditions === undefined) return file;
-  const { clusters, warmUps, observations, parts = [] } = conditions;
+  if (!hasSizes) return file;
+  const { clusters, warmUps, observations, parts } = conditions;
   if ([...clusters, ...observations].some(({ traits }) => traits?.swept?.nodes !== undefined)) return file;
   const busyRows = rows.filter(({ metric }) => metric === "load generator busy");
   const proven: Observation[] = [];

@@ -10,9 +10,9 @@ export type ClusterRecord = WithTraits & {
   /** The layouts of threads that its nodes have. */
   readonly layouts: readonly string[];
   readonly timeoutScale: number;
-  /** The ways in which its nodes vote, and their batch delays. Nodes before version 0.10 report neither. */
-  readonly voting?: readonly string[];
-  readonly batchDelaysMs?: readonly number[];
+  /** The ways in which its nodes vote, and their batch delays. Empty if they report none. */
+  readonly voting: readonly string[];
+  readonly batchDelaysMs: readonly number[];
   /** With `--processes`: how many its nodes share. */
   readonly processes?: number;
   elections: number;
@@ -43,16 +43,16 @@ export type Observation = WithTraits & {
   readonly name: string;
   readonly usage: Usage;
   readonly threadName: string;
-  /** By bound on work, the part of the time in which it kept commands waiting at the leader. Absent before version 0.11. */
-  readonly held?: Readonly<Record<string, number>>;
+  /** By bound on work, the part of the time in which it kept commands waiting at the leader. */
+  readonly held: Readonly<Record<string, number>>;
   /** The part of this machine that neither the nodes nor the benchmark have used, and that was not idle. */
   readonly otherPrograms: number;
-  /** With `--hosts`, the same for each host; `otherPrograms` is then the highest. Absent up to version 0.12. */
+  /** With `--hosts`, the same for each host; `otherPrograms` is then the highest. */
   readonly otherProgramsByHost?: Readonly<Record<string, number>>;
-  /** Without this, a gateway counts among the other programs: before version 0.7, and where its time cannot be read. */
-  readonly isGatewayDeducted?: boolean;
-  /** Without this, a thread's time includes its waits, except on Linux: before version 0.8. */
-  readonly omitsWaits?: boolean;
+  /** False if no gateway's time was read. A gateway then counts among the other programs. */
+  readonly isGatewayDeducted: boolean;
+  /** False if a thread's time includes its waits for the disk. */
+  readonly omitsWaits: boolean;
   /** A steady rate that was sustained has reached no limit. */
   readonly load: "flood" | "sustained" | "saturating";
   readonly leaderChanges: number;
@@ -71,11 +71,15 @@ export type Conditions = {
   readonly clusters: ClusterRecord[];
   readonly warmUps: WarmUpRecord[];
   readonly observations: Observation[];
-  /** Measurements without a cluster; absent before version 0.8. */
-  readonly parts?: Pick<Observation, "name" | "otherPrograms">[];
+  /** Measurements without a cluster. */
+  readonly parts: Pick<Observation, "name" | "otherPrograms">[];
 };
 
-export type Journal = Required<Conditions> & {
+export function noConditions(): Conditions {
+  return { clusters: [], warmUps: [], observations: [], parts: [] };
+}
+
+export type Journal = Conditions & {
   /** Of variants that failed, while the others went on. */
   readonly errors: string[];
   /** Of the two sides of a comparison. */
@@ -86,7 +90,7 @@ export type Journal = Required<Conditions> & {
 };
 
 export function createJournal(): Journal {
-  return { clusters: [], warmUps: [], observations: [], parts: [], errors: [], turns: [], refusals: [], logs: [] };
+  return { ...noConditions(), errors: [], turns: [], refusals: [], logs: [] };
 }
 
 /** Adds a measurement's refusals to those of the run. Warm-ups are not recorded. */

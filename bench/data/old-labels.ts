@@ -44,7 +44,7 @@ const patterns: readonly (readonly [RegExp, (value: number) => Traits])[] = [
 export function withTraits(file: RunFile): RunFile {
   const { benchmark, conditions } = file;
   // A newer file's labels may have been reworded, so none of them is read.
-  if ([...file.rows, ...(conditions?.observations ?? [])].some(({ traits }) => traits !== undefined)) return file;
+  if ([...file.rows, ...conditions.observations].some(({ traits }) => traits !== undefined)) return file;
   const labelOf = ({ series, x }: Pick<Row, "series" | "x">): string => (benchmark === "peers" ? String(x) : series);
   const ofRows = <Item extends WithTraits & Pick<Row, "series" | "x">>(items: readonly Item[] = []): Item[] =>
     items.map((item) => completed(item, labelOf(item)));
@@ -55,14 +55,12 @@ export function withTraits(file: RunFile): RunFile {
     rows: ofRows(file.rows),
     samples: ofRows(file.samples),
     summary: ofRows(file.summary),
-    ...(conditions && {
-      conditions: {
-        ...conditions,
-        clusters: ofNamed(conditions.clusters),
-        warmUps: ofNamed(conditions.warmUps),
-        observations: ofNamed(conditions.observations),
-      },
-    }),
+    conditions: {
+      ...conditions,
+      clusters: ofNamed(conditions.clusters),
+      warmUps: ofNamed(conditions.warmUps),
+      observations: ofNamed(conditions.observations),
+    },
   };
 }
 

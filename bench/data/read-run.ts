@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { matchesSchema } from "../../config/settings/matches-schema.ts";
 import type { Checked } from "../../wire/types.ts";
-import { convertRunFile } from "./convert-run-file.ts";
+import { convertRunFile, type SavedRun } from "./convert-run-file.ts";
 import type { RunFile } from "./run-file.ts";
 
 const schema = {
@@ -43,7 +43,7 @@ export function readRun(path: string): Checked<RunFile> {
     const document: unknown = JSON.parse(readFileSync(file, "utf8"));
     if (!matchesSchema(schema, document)) return { ok: false, reason: `${file}: not a run file of juno bench` };
     // The schema checks all that the comparison reads.
-    return { ok: true, value: convertRunFile(document as unknown as RunFile) };
+    return { ok: true, value: convertRunFile(document as unknown as SavedRun) };
   } catch (error) {
     return { ok: false, reason: `${path}: ${error instanceof Error ? error.message : String(error)}` };
   }

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import type { Comparison } from "./comparison.ts";
-import type { Conditions } from "./journal.ts";
+import { type Conditions, noConditions } from "./journal.ts";
 import { stageNames } from "./metrics.ts";
 import type { Refusals } from "./refusals.ts";
 import type { Row, Summary } from "./series.ts";
@@ -25,9 +25,9 @@ export type Measured = {
   readonly errors: readonly string[];
   /** Facts that a reader of the figures needs. */
   readonly notes: readonly string[];
-  /** Absent before version 0.6. */
+  /** Added from the journal when the run ends. */
   readonly conditions?: Conditions;
-  /** Of a sweep with two sides; absent before version 0.11. */
+  /** Of a sweep with two sides. */
   readonly comparison?: Comparison;
   /** Of all measurements together, if the workload allows refusals. */
   readonly refusals?: Refusals;
@@ -37,11 +37,13 @@ export type RunFile = Measured & {
   readonly format: 1;
   readonly benchmark: string;
   readonly setup: Setup;
+  readonly conditions: Conditions;
   readonly summary: readonly Summary[];
 };
 
 export function runFileOf(benchmark: string, setup: Setup, measured: Measured): RunFile {
-  return { format: 1, benchmark, setup, ...measured, summary: summarize(measured.rows) };
+  const { conditions = noConditions() } = measured;
+  return { format: 1, benchmark, setup, ...measured, conditions, summary: summarize(measured.rows) };
 }
 
 /** Writes `NAME.json`, `NAME.csv` and, where there are samples, `NAME-samples.csv`; returns their paths. */

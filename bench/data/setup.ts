@@ -4,12 +4,12 @@ import type { EngineName } from "../../pools/engine.ts";
 import { plural } from "../../wire/plural.ts";
 import type { Storage } from "./storage.ts";
 
-/** Run files before version 0.6 name no storage. */
+/** The storage is absent if the run has not measured it. */
 export type Hardware = Partial<Storage> & {
   readonly cpu: string;
   /** Processors that this process may use. */
   readonly cores: number;
-  /** Set if `cores` counts several hardware threads of a core. Absent up to version 0.12, and except on Linux. */
+  /** Set if `cores` counts several hardware threads of a core. Only Linux says so. */
   readonly physicalCores?: number;
   readonly memoryGiB: number;
   /** The kernel's policy for clock rates; `unknown` in most virtual machines. */

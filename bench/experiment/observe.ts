@@ -103,7 +103,7 @@ export async function observe(
     usage,
     otherPrograms: byHost === undefined ? otherPrograms : Math.max(...Object.values(byHost)),
     ...(byHost && { otherProgramsByHost: byHost }),
-    ...(gatewayUs > 0 && { isGatewayDeducted: true }),
+    isGatewayDeducted: gatewayUs > 0,
     omitsWaits: true,
     held: Object.fromEntries(workBounds.map((bound) => [bound, (heldMs(after, bound) - heldMs(before, bound)) / ms])),
     threadName: at(threads, 0).name,

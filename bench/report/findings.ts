@@ -87,17 +87,17 @@ export function findingsOf(file: RunFile): string[] {
 
 /** For a caption: the nodes' layouts unless `load` names them, and the length of a long flood. */
 export function conditionsLine(file: RunFile, load: string): string {
-  const layouts = new Set(file.conditions?.clusters.flatMap((cluster) => cluster.layouts));
+  const layouts = new Set(file.conditions.clusters.flatMap((cluster) => cluster.layouts));
   layouts.delete("unknown");
   const isNamed = layouts.size === 0 || load.includes("layout");
   const names = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts);
   return [isNamed ? "" : `Layout of threads: ${names}.`, longFloodText(file)].filter(Boolean).join(" ");
 }
 
-/** A fact is undefined if the run file does not have it, as before version 0.6. */
+/** A fact is undefined if the run file does not have it. */
 export function factsOf(file: RunFile): Record<string, string | undefined> {
   const { setup, conditions } = file;
-  const { clusters = [] } = conditions ?? {};
+  const { clusters } = conditions;
   const distinct = (values: readonly (string | number)[]): string | undefined =>
     new Intl.ListFormat("en-GB").format(new Set(values.map(String))) || undefined;
   const changes = leaderChangesOf(file);
@@ -107,8 +107,8 @@ export function factsOf(file: RunFile): Record<string, string | undefined> {
     storage: setup.storage,
     sync: setup.syncMs === undefined ? undefined : `${setup.syncMs} ms`,
     layout: distinct(choiceTexts(clusters, ({ layouts }) => layouts)),
-    votes: distinct(choiceTexts(clusters, ({ voting = [] }) => voting)),
-    "batch delay": distinct(choiceTexts(clusters, ({ batchDelaysMs = [] }) => batchDelaysMs.map((ms) => `${ms} ms`))),
+    votes: distinct(choiceTexts(clusters, ({ voting }) => voting)),
+    "batch delay": distinct(choiceTexts(clusters, ({ batchDelaysMs }) => batchDelaysMs.map((ms) => `${ms} ms`))),
     processes: distinct(clusters.flatMap(({ processes }) => processes ?? [])),
     timeoutScale: distinct(clusters.map(({ timeoutScale }) => timeoutScale)),
     "leader changes": changes.length === 0 ? undefined : `${total}${where && ` (${where})`}`,
@@ -134,7 +134,7 @@ export function leaderChangesOf({
   conditions,
   settings,
 }: RunFile): { readonly name: string; readonly count: number }[] {
-  const { clusters = [], observations = [] } = conditions ?? {};
+  const { clusters, observations } = conditions;
   return observations.length > 0 && settings.fault === undefined
     ? observations.map(({ name, leaderChanges }) => ({ name, count: leaderChanges }))
     : clusters.map(({ name, elections, handOvers }) => ({ name, count: elections + handOvers }));
@@ -145,7 +145,7 @@ export type Warning = { readonly short: string; readonly long: string };
 
 /** Reasons to doubt the figures of a run. */
 export function warningsOf({ setup, settings, conditions }: RunFile): Warning[] {
-  const { warmUps = [], observations = [], clusters = [], parts = [] } = conditions ?? {};
+  const { warmUps, observations, clusters, parts } = conditions;
   const warnings: Warning[] = [];
   const where = (names: readonly string[]): string => listed(names) && ` (${listed(names)})`;
   const cold = warmUps.filter(({ isWarm }) => !isWarm).map(({ name }) => name);
@@ -242,14 +242,12 @@ export type Limit = Measurement & {
 
 /** The limit of each flood, and of each series of rates that were not all sustained. */
 export function limitsOf(file: RunFile): Limit[] {
-  const { setup } = file;
   const groups = Map.groupBy(observationsByLoad(file), ({ name }) => name);
   const limited = [...groups.values()]
     .map((runs) => runs.filter(({ load }) => load !== "sustained"))
     .filter((runs) => runs.length > 0);
-  const isLinux = (setup.hosts ?? [setup]).every(({ system }) => system.startsWith("Linux"));
   return limited.map((runs) => {
-    const limit = findLimit(runs, limited, isLinux || runs.every(({ omitsWaits }) => omitsWaits));
+    const limit = findLimit(runs, limited);
     const { name, traits } = at(runs, 0);
     return { name, ...(traits && { traits }), ...limit, ...resourceNames[limit.resource] };
   });
@@ -257,7 +255,7 @@ export function limitsOf(file: RunFile): Limit[] {
 
 /** The floods before different faults have the same load, so they share a name, and get one verdict. */
 function observationsByLoad({ conditions }: RunFile): Observation[] {
-  return (conditions?.observations ?? []).map((observation) => {
+  return conditions.observations.map((observation) => {
     const { fault, ...traits } = observation.traits ?? {};
     return fault === undefined ? observation : { ...observation, name: variantLabel(traits), traits };
   });
@@ -336,7 +334,6 @@ function isCheaperWithMore(runs: readonly Observation[], all: readonly (readonly
 function findLimit(
   runs: readonly Observation[],
   all: readonly (readonly Observation[])[],
-  omitsWaits: boolean,
 ): Pick<Limit, "resource" | "share" | "subject" | "advice"> {
   const median = (resource: keyof Usage): number => spreadOf(runs.map(({ usage }) => usage[resource])).median;
   const usage = {
@@ -347,7 +344,7 @@ function findLimit(
     relays: median("relays"),
     link: median("link"),
   };
-  const { traits, threadName, load } = runs.at(-1) ?? {};
+  const { traits, threadName, load, omitsWaits } = runs.at(-1) ?? {};
   const subjects: Record<keyof Usage, string> = {
     cores: "they were",
     generator: "its thread was",

@@ -6,7 +6,7 @@ import type { RunFile } from "../data/run-file.ts";
 /** A flood is well above its planned length from this factor on. */
 const longFactor = 1.25;
 
-/** A sentence if a flood took much longer than planned. Run files up to version 0.12 have no lengths. */
+/** A sentence if a flood took much longer than planned. */
 export function longFloodText({ settings: { seconds }, summary }: RunFile): string | undefined {
   const longest = Math.max(...summary.filter(({ metric }) => metric === lengthMetric).map(({ max }) => max));
   if (typeof seconds !== "number" || longest < longFactor * seconds) return undefined;

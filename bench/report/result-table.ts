@@ -86,7 +86,7 @@ export function renderResult(file: RunFile, headline: Headline): string {
 /** The story of each fault's first run. The run file has those of all runs. */
 function storyLines({ conditions }: RunFile): string[] {
   const lines: string[] = [];
-  for (const [name, runs] of Map.groupBy(conditions?.clusters ?? [], (cluster) => cluster.name)) {
+  for (const [name, runs] of Map.groupBy(conditions.clusters, (cluster) => cluster.name)) {
     const story = runs[0]?.story;
     if (story === undefined) continue;
     lines.push(

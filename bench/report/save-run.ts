@@ -67,8 +67,8 @@ export function captionWarningsOf(file: RunFile): string[] {
 }
 
 function shownBy({ shows }: Picture, file: RunFile): RunFile {
-  if (shows === undefined || file.conditions === undefined) return file;
-  const { clusters, warmUps, observations, parts = [] } = file.conditions;
+  if (shows === undefined) return file;
+  const { clusters, warmUps, observations, parts } = file.conditions;
   const conditions = {
     clusters: clusters.filter(shows),
     warmUps: warmUps.filter(shows),

@@ -1,7 +1,7 @@
 /** Describes a run's load and length, for the headings of pictures and tables. */
 import type { Settings } from "../data/run-file.ts";
 
-/** The workload of a run, for titles. Run files before version 0.3 name none. */
+/** The workload of a run, for titles. Settings that name none mean the demo's load. */
 export function workloadTitle({ workload = "demo", keys = 1, accounts }: Settings): string {
   const from = `${keys} ${keys === 1 ? "key" : "keys"}`;
   if (workload === "demo") return `the demo's transfers from ${from}`;

@@ -17,7 +17,7 @@ const heldShareMin = 0.5;
 export function findWorkBound(
   runs: readonly Observation[],
 ): { resource: WorkBound; share: number; advice: string } | undefined {
-  const shareOf = (bound: WorkBound): number => spreadOf(runs.map(({ held }) => held?.[bound] ?? 0)).median;
+  const shareOf = (bound: WorkBound): number => spreadOf(runs.map(({ held }) => held[bound] ?? 0)).median;
   const share = workBounds.reduce((sum, bound) => sum + shareOf(bound), 0);
   if (share < heldShareMin) return undefined;
   const resource = workBounds.reduce((most, bound) => (shareOf(bound) > shareOf(most) ? bound : most));

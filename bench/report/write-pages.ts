@@ -110,7 +110,7 @@ export function writeBlock(run: string, blocks: string, folder: string = publish
 function readRun(run: string, folder: string): RunFile | undefined {
   const path = join(folder, `${run}.json`);
   // Written by run-file.ts.
-  return existsSync(path) ? convertRunFile(JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
+  return existsSync(path) ? convertRunFile(JSON.parse(readFileSync(path, "utf8"))) : undefined;
 }
 
 function blockOf(file: RunFile, block: string, folder: string): string {
@@ -147,12 +147,12 @@ function conditions(file: RunFile, named: RunFile | undefined): string {
 /** The run file also says which cluster had which layout, and how long a sync took in each run. */
 function conditionSentences(file: RunFile): string[] {
   const { node, engine, storage, syncMs } = file.setup;
-  const { clusters = [] } = file.conditions ?? {};
+  const { clusters } = file.conditions;
   const layouts = new Set(clusters.flatMap((cluster) => cluster.layouts.map((layout) => `\`${layout}\``)));
   const rangeOf = (values: readonly number[]): string =>
     [...new Set([Math.min(...values), Math.max(...values)])].join(" to ");
   const scale = rangeOf(clusters.map(({ timeoutScale }) => timeoutScale));
-  const delays = clusters.flatMap(({ batchDelaysMs = [] }) => batchDelaysMs);
+  const delays = clusters.flatMap(({ batchDelaysMs }) => batchDelaysMs);
   const changes = leaderChangesOf(file).reduce((sum, { count }) => sum + count, 0);
   const sentences = [`Juno ran on Node.js ${node.slice(1)}, with the signature engine \`${engine}\`.`];
   if (syncMs !== undefined)

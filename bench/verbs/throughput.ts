@@ -166,7 +166,7 @@ function pictures(file: RunFile): Picture[] {
     : "How does throughput change with cluster size?";
   const title = { question, load: `floods of ${loadTitle(settings)}` };
   const hasCeiling = ofMetric(summary, ceilingMetric).length > 0;
-  // Run files before version 0.6 have neither a ceiling nor the leader's bytes.
+  // Such a run file lacks the leader's bytes too.
   if (!hasCeiling && settings.processes === undefined) return [picture(benchmark, setup, title, [measured, cost])];
   const logarithmic: Panel = { ...measured, y: { title: "commands/s (logarithmic)", scale: "log" } };
   const withCeiling: Panel = {

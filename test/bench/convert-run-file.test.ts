@@ -7,7 +7,7 @@ import type { RunFile } from "../../bench/data/run-file.ts";
 import type { Row } from "../../bench/data/series.ts";
 import { findingsOf, limitLine } from "../../bench/report/findings.ts";
 import { captioned } from "../../bench/report/save-run.ts";
-import { hostSizesBenchmark } from "../../bench/verbs/hosts.ts";
+import { hostSizesReport } from "../../bench/verbs/hosts.ts";
 import { unconvertedRun } from "./sample-run.ts";
 
 type Size = { readonly nodes: number; readonly cores: number; readonly link: number; readonly generator: number };
@@ -47,7 +47,7 @@ function hostSizesOf(observed: readonly Size[], withRows = observed): RunFile {
 
 test("each size of an old run of hosts gets its own limit and warning", (t) => {
   const run = convertRunFile(hostSizesOf(sizes));
-  const [picture] = hostSizesBenchmark.pictures(run);
+  const [picture] = hostSizesReport.pictures(run);
   t.regex(
     JSON.stringify(captioned(picture, run).spec.title),
     /With nodes=4 or nodes=7, the limit is a node's link\. With nodes=10 or nodes=16, the limit is the machine's cores/,

@@ -1,6 +1,7 @@
 /** What a run says about its warm-up, its limit and its conditions. */
 
 import test from "ava";
+import { withAllFields } from "../../bench/data/convert-run-file.ts";
 import { installCommand } from "../../bench/data/installation.ts";
 import type { Observation, Usage } from "../../bench/data/journal.ts";
 import { traitsOfLabel } from "../../bench/data/old-labels.ts";
@@ -66,7 +67,7 @@ test("a flood with faults counts all changes of the leader, and says that its li
   const calm = runOn("ext4", 3, "packed", 16);
   const clusters = [{ name: "forge", layouts: ["single"], timeoutScale: 1, elections: 7, handOvers: 0 }];
   const conditions = { warmUps: [], observations: [], ...calm.conditions, clusters };
-  const run = { ...calm, settings: { fault: ["forge"] }, conditions };
+  const run = withAllFields({ ...calm, settings: { fault: ["forge"] }, conditions });
   t.regex(findingsOf(run).join("\n"), /^Before the fault, .*leader changes 7 \(forge\)/s);
   t.regex(limitLine(run), /^With a, the limit before the fault is the commands in flight\. With b, /);
 });
@@ -147,7 +148,7 @@ function runWith(usages: Readonly<Record<string, Partial<Usage>>>): RunFile {
   const run = runOn("ext4", 3, "packed", 16);
   const [seen] = run.conditions?.observations ?? [];
   const observations = Object.entries(usages).map(([name, usage]) => ({ ...seen, name, usage: { ...idle, ...usage } }));
-  return { ...run, conditions: { clusters: [], warmUps: [], observations } };
+  return withAllFields({ ...run, conditions: { clusters: [], warmUps: [], observations } });
 }
 
 function runOn(storage: string, syncMs: number, layout: string, limit: number): RunFile {
@@ -217,7 +218,7 @@ test("one core that idles only during its node's syncs is the limit", (t) => {
       cpuUsPerCommand: 1,
     };
     const observations: Observation[] = [{ ...seen, load: "flood" }];
-    return findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } })[0];
+    return findingsOf(withAllFields({ ...run, conditions: { clusters: [], warmUps: [], observations } }))[0];
   };
   t.is(limitOn("cores=1"), "Limited by one core (with the waits for syncs, it was 95 % busy).");
   t.is(limitOn("cores=2"), "Limited by the commands in flight (the cores were only 80 % busy).");
@@ -293,24 +294,29 @@ test("busy cores are not the limit where more commands in flight make each much 
         usage: { ...idle, cores: 0.9 },
       }) as Observation,
   );
-  t.deepEqual(findingsOf({ ...run, conditions: { clusters: [], warmUps: [], observations } }).slice(0, 2), [
-    "Limited by the commands in flight (small batches kept the cores 90 % busy): open=1.",
-    "Limited by the machine's cores (they were 90 % busy): open=256; open=4096.",
-  ]);
+  t.deepEqual(
+    findingsOf(withAllFields({ ...run, conditions: { clusters: [], warmUps: [], observations } })).slice(0, 2),
+    [
+      "Limited by the commands in flight (small batches kept the cores 90 % busy): open=1.",
+      "Limited by the machine's cores (they were 90 % busy): open=256; open=4096.",
+    ],
+  );
 });
 
 test("a thread that alternates between computing and syncing is the limit", (t) => {
   const run = runOn("ext4", 3, "single", 16);
-  const limitWith = (threadName: string, system: string, omitsWaits = false): string | undefined => {
+  // Older run files lack this field.
+  const { omitsWaits: _, ...seen } = run.conditions.observations[0];
+  const limitWith = (threadName: string, system: string, known = {}): string | undefined => {
     const usage = { ...idle, thread: 0.77, disk: 0.14 };
-    const observations = [{ ...run.conditions?.observations[0], threadName, usage, omitsWaits } as Observation];
+    const observations = [{ ...seen, threadName, usage, ...known }];
     const conditions = { clusters: [], warmUps: [], observations };
-    return findingsOf({ ...run, setup: { ...run.setup, system }, conditions })[0];
+    return findingsOf(withAllFields({ ...run, setup: { ...run.setup, system }, conditions }))[0];
   };
   t.is(limitWith("actors", "Linux 6"), "Limited by one thread of a node (with its syncs, actors was 91 % busy).");
   t.regex(limitWith("applier", "Linux 6") ?? "", /commands in flight/, "another thread syncs");
   t.regex(limitWith("actors", "Darwin 25") ?? "", /commands in flight/, "its time includes the syncs");
-  t.is(limitWith("actors", "Darwin 25", true), limitWith("actors", "Linux 6"));
+  t.is(limitWith("actors", "Darwin 25", { omitsWaits: true }), limitWith("actors", "Linux 6"));
 });
 
 test("sizes with different layouts get a warning, as does a pool next to other programs", (t) => {

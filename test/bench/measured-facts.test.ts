@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import test from "ava";
 import { at } from "../../bench/data/at.ts";
+import { convertRunFile } from "../../bench/data/convert-run-file.ts";
 import { mustHave } from "../../bench/data/must-have.ts";
 import { readRun } from "../../bench/data/read-run.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
@@ -44,7 +45,7 @@ test("a caption names the layout once, if the run file has it", (t) => {
   const shared = { ...published, settings: { ...published.settings, sharedLayout: "single" } };
   t.regex(captionOf(published), /Layout of threads: single\./);
   t.is(captionOf(shared).match(/layout/gi)?.length, 1);
-  t.notRegex(captionOf(older), /layout/i);
+  t.notRegex(captionOf(convertRunFile(older)), /layout/i);
 });
 
 test("cores are told from hardware threads", (t) => {
@@ -76,7 +77,7 @@ test("the warning of other programs names the host, and spares one that is liste
   t.deepEqual(otherProgramsByHost, { "north and me@north": 0, west: 0.75 });
   const observation = { ...at(published.conditions?.observations ?? [], 0), otherPrograms: 0.75, otherProgramsByHost };
   for (const load of ["flood", "sustained"] as const) {
-    const conditions = { clusters: [], warmUps: [], observations: [{ ...observation, load }] };
+    const conditions = { clusters: [], warmUps: [], observations: [{ ...observation, load }], parts: [] };
     t.deepEqual(
       warningsOf({ ...published, conditions }).map(({ short }) => short),
       ["Other programs used up to 75 % of the host west."],

@@ -1,5 +1,6 @@
 /** A run file for tests. */
 
+import { type SavedRun, withAllFields } from "../../bench/data/convert-run-file.ts";
 import { withTraits } from "../../bench/data/old-labels.ts";
 import { type Measured, type RunFile, runFileOf } from "../../bench/data/run-file.ts";
 import type { Row } from "../../bench/data/series.ts";
@@ -14,13 +15,18 @@ export const sampleRows: readonly Row[] = [4, 7].flatMap((x) =>
   ),
 );
 
-export function sampleRun(benchmark: string, changes: Partial<Measured> = {}): RunFile {
+type Changes = Partial<Omit<Measured, "conditions"> & Pick<SavedRun, "conditions">>;
+
+export function sampleRun(benchmark: string, changes: Changes = {}): RunFile {
   // Tests give only labels, in the words of version 0.13.
   return withTraits(unconvertedRun(benchmark, changes));
 }
 
-export function unconvertedRun(benchmark: string, changes: Partial<Measured>): RunFile {
+export function unconvertedRun(benchmark: string, { conditions, ...changes }: Changes): RunFile {
   const settings = { nodes: [4, 7], commands: 5000, runs: 3 };
   const measured = { settings, rows: sampleRows, samples: [], errors: [], notes: [], ...changes };
-  return runFileOf(benchmark, readSetup("sodium", 1), measured);
+  return withAllFields({
+    ...runFileOf(benchmark, readSetup("sodium", 1), measured),
+    ...(conditions && { conditions }),
+  });
 }

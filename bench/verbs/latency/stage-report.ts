@@ -40,7 +40,7 @@ export function stageTable(summary: readonly Summary[]): string[][] {
   return lines.length === 0 ? [] : [["median in ms", ...stageNames, "measured", ""], ...lines];
 }
 
-/** Empty for a run without stages, as before version 0.7. */
+/** Empty for a run without stages. */
 export function stagePictures({ setup, settings, summary }: RunFile): Picture[] {
   const bars = barsOf(summary);
   if (bars.length === 0) return [];
