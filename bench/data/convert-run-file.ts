@@ -30,7 +30,7 @@ export type SavedRun = Omit<RunFile, "conditions"> & {
 };
 
 export function convertRunFile(saved: SavedRun): RunFile {
-  const file = withKillNamed(withAllFields(saved));
+  const file = withoutUndercountedLinks(withKillNamed(withAllFields(saved)));
   const shares = withUnansweredShares(file.summary, Number(file.settings.seconds ?? 1));
   const converted = withTraits({
     ...file,
@@ -51,6 +51,14 @@ export function withAllFields(saved: SavedRun): RunFile {
     parts,
   };
   return { ...saved, conditions };
+}
+
+/** Before version 0.14, a link's use leaves out answers and headers, so a full link looks idle. Such a run gets no limit named. */
+function withoutUndercountedLinks(file: RunFile): RunFile {
+  const { observations } = file.conditions;
+  if (!observations.some(({ usage }) => usage.link > 0)) return file;
+  if (file.setup.juno.localeCompare("0.14", "en", { numeric: true }) >= 0) return file;
+  return { ...file, conditions: { ...file.conditions, observations: [], parts: observations } };
 }
 
 /** Before version 0.15, a plain `recovery` has no series, and names its figures after "the kill". */

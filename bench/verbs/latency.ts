@@ -334,7 +334,7 @@ function addRows(
   for (const [x, value] of percentileCurve(figures.latencies))
     samples.push({
       series: labelled(label, `${rate}/s`),
-      traits: { ...traits, rate },
+      traits: { ...traits, via, rate },
       xName: "percentile",
       x,
       run,

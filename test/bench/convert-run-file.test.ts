@@ -57,6 +57,13 @@ test("each size of an old run of hosts gets its own limit and warning", (t) => {
   t.deepEqual(convertRunFile(run), run);
 });
 
+test("a run that has counted only a part of its links' bytes names no limit", (t) => {
+  const run = hostSizesOf(sizes.slice(0, 1));
+  const lineIn = (juno: string) => limitLine(convertRunFile({ ...run, setup: { ...run.setup, juno } }));
+  t.deepEqual(["0.9.0", "0.13.0"].map(lineIn), ["", ""]);
+  t.regex(lineIn("0.14.0"), /a node's link/);
+});
+
 test("an old run of hosts names no limit for a size that it does not prove", (t) => {
   const withFailure = convertRunFile(hostSizesOf(sizes, sizes.slice(1)));
   t.is(limitLine(withFailure), "Limited by the machine's cores. With nodes=7, the limit is a node's link.");
