@@ -21,6 +21,7 @@ export const faultNames = [
   "noisy-validator",
   "noisy-client",
   "restart",
+  "partition",
 ] as const;
 export type Fault = (typeof faultNames)[number];
 

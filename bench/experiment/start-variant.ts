@@ -16,7 +16,7 @@ import {
 } from "../testbed/bench-cluster.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
 import { startGenerators } from "../testbed/generator-calls.ts";
-import { relayOptions } from "../testbed/links/delay-links.ts";
+import { type Relays, startRelays } from "../testbed/links/delay-links.ts";
 import type { LinkedHost } from "../testbed/links/network-namespace.ts";
 import { bridgeAddress, limitLink } from "../testbed/links/network-namespace.ts";
 import { startGeneratorThreads } from "../testbed/local-generators.ts";
@@ -35,6 +35,8 @@ export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {
   readonly quietClient?: boolean;
   /** The keys and relays of a faulty member. */
   readonly faulty?: Pick<BenchClusterOptions, "spareClients" | "prepare">;
+  /** The cluster gets `setSplit`. */
+  readonly splits?: boolean | undefined;
   /** Replaces the ordinary generators of a cluster on this machine. It adds the processes that it starts to `pids`. */
   readonly feed?: (
     cluster: BenchCluster & Target,
@@ -47,7 +49,8 @@ export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {
 
 export type VariantCluster = SweptCluster &
   Observable &
-  Required<Subject> & {
+  Required<Subject> &
+  Pick<Relays, "setSplit"> & {
     /** With `--quiet-client`: sends one of its commands. */
     readonly sendQuiet?: (() => Promise<void>) | undefined;
   };
@@ -65,7 +68,10 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   const { nodes } = variant;
   await using cleaning = new AsyncDisposableStack();
   const pids = new Set<number>();
-  const cluster = await startCluster(variant, use, session, cleaning, pids);
+  const delays = variant.delay ? equalDelays(variant.delay) : use.workload.regions;
+  const network = { regions: delays, splits: use.splits, host: use.namespaces && bridgeAddress };
+  const { options: relays, setSplit } = startRelays(network, cleaning);
+  const cluster = await startCluster(variant, { ...use, relays }, session, cleaning, pids);
   await cluster.leader();
   const auditedAfter = use.audit ? (await furthestOf(cluster)).commitIndex : 0;
   if (session.hosts === undefined) for (const { pid } of await cluster.statuses()) pids.add(pid);
@@ -110,7 +116,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   const { regions, name } = use.workload;
   const place = {
     ...(regions && { placed: { regions, nodes, hasOnlyQueries: name === "balances" } }),
-    hasRelays: Boolean(regions ?? variant.delay),
+    hasRelays: delays !== undefined,
     mbit: variant.mbit,
     p99MsMax: p99MsMaxOf(variant, session),
   };
@@ -118,6 +124,7 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
   return {
     ...cluster,
     ...place,
+    ...(setSplit && { setSplit }),
     generators,
     suspend: () => signalAll("SIGSTOP"),
     resume,
@@ -128,13 +135,13 @@ export async function startVariant(variant: Variant, use: Use, session: Session)
 }
 
 async function startCluster(
-  { traits, nodes, down = 0, layout, processes, set, payload, delay = 0, mbit = 0, checkout }: Variant,
-  use: Use,
+  { traits, nodes, down = 0, layout, processes, set, payload, mbit = 0, checkout }: Variant,
+  use: Use & { readonly relays: Relays["options"] },
   session: Session,
   cleaning: AsyncDisposableStack,
   pids: Set<number>,
 ): Promise<SweptCluster> {
-  const { threads, gateway = false } = use;
+  const { threads, gateway = false, relays } = use;
   const hosts = use.namespaces?.slice(0, nodes);
   const { engine, signal, journal } = session;
   const workload = { ...use.workload, payload };
@@ -155,7 +162,6 @@ async function startCluster(
   };
   if (session.hosts) return cleaning.use(await session.hosts.start(options, workload));
   for (const host of hosts ?? []) limitLink(host, { upMbit: mbit, downMbit: mbit });
-  const relays = relayOptions(delay > 0 ? equalDelays(delay) : workload.regions, cleaning, hosts && bridgeAddress);
   const { signingThreads } = relays;
   const prepare: BenchClusterOptions["prepare"] = async (layout) => {
     await relays.prepare?.(layout);

@@ -3,6 +3,7 @@ import { canSuspend } from "../testbed/machine.ts";
 import type { FaultKind } from "./fault.ts";
 import { censor, equivocate, forge } from "./leader-lies.ts";
 import { noisyClients, noisyValidator, prepareNoisyClients } from "./noisy-members.ts";
+import { partition } from "./partition.ts";
 import { freezeLeader, killLeader, restartFollower, slowLeader } from "./process-faults.ts";
 
 const stopping = { culprit: "leader", onlyStops: true } as const;
@@ -38,7 +39,14 @@ export const faultKinds: Readonly<Record<Fault, FaultKind>> = {
     begin: noisyClients,
   },
   restart: { title: "A follower is killed and restarts", begin: restartFollower },
+  partition: { title: "The network splits in half", splits: true, begin: partition },
 };
+
+/** Completes a question such as "How long do commands wait when ...". `ofMembers` stands for all faults but the partition. */
+export function causesText(faults: readonly Fault[], ofMembers: string): string {
+  const causes = faults.map((fault) => (faultKinds[fault].splits ? "the network splits" : ofMembers));
+  return [...new Set(causes)].join(" or ") || ofMembers;
+}
 
 export function isPossibleHere(fault: Fault): boolean {
   return canSuspend || !faultKinds[fault].suspends;

@@ -3,6 +3,7 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { OpenLoop } from "../load/open-loop.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import type { CallThread } from "../testbed/called-thread.ts";
+import type { Relays } from "../testbed/links/delay-links.ts";
 import type { Logged } from "../testbed/machine.ts";
 import type { FaultyCalls } from "./faulty-thread.ts";
 
@@ -12,6 +13,8 @@ export type FaultKind = {
   readonly culprit?: "leader" | "follower";
   /** It needs the faulty program: with relays on the nodes' links and on those of the first spare client, or without. */
   readonly program?: "relays" | "noise";
+  /** It needs relays between the two halves of the nodes. */
+  readonly splits?: true;
   /** The keys that it needs besides those of the load. */
   readonly spareClients?: number;
   /** It sends commands of the demo, which an application does not know. */
@@ -31,6 +34,7 @@ export type FaultKind = {
 export type Stage = {
   readonly cluster: BenchCluster;
   readonly program: CallThread<FaultyCalls>;
+  readonly setSplit: Relays["setSplit"];
   /** The id of the first spare client. */
   readonly spare: number;
   /** The longest round trip that relays add between two nodes. */
@@ -64,6 +68,7 @@ export const momentMetrics = {
   replaced: "time until the leader was replaced",
   restarted: "time until the follower was started again",
   caughtUp: "time until the follower had caught up",
+  returned: "time until the links returned",
 } as const;
 export type Moment = keyof typeof momentMetrics;
 export const othersMetric = "longest wait of the other clients";
@@ -81,6 +86,24 @@ export type FaultReport = {
   /** Gets the audited entries of the spare clients. Returns further sentences, or throws. */
   readonly checkLog?: (spares: readonly Logged[]) => string[];
 };
+
+/** A fault that ends by itself, and is settled then. The cluster stops only after `work`, whose signal aborts first. */
+export function inBackground(
+  { cluster, cleaning }: Stage,
+  work: (signal: AbortSignal) => Promise<FaultReport>,
+): RunningFault {
+  const abandoned = new AbortController();
+  let isSettled = false;
+  const report = work(AbortSignal.any([cluster.signal, abandoned.signal]));
+  const settled = Promise.allSettled([report]).then(() => {
+    isSettled = true;
+  });
+  cleaning.defer(() => {
+    abandoned.abort();
+    return settled;
+  });
+  return { isSettled: () => isSettled, end: () => report };
+}
 
 export function notHappened(reason: string): Error {
   return new Error(`the fault did not happen: ${reason}`);

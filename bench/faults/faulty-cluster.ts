@@ -85,12 +85,12 @@ export async function startFaultyCluster(
     await rerouteLinks(relayed, (_, { id, url }) => program((calls) => calls.openRelay(id, url)));
   };
   const faulty = { spareClients: kind.spareClients ?? 0, prepare };
-  const cluster = starting.use(await startVariant(variant, { ...use, faulty }, session));
-  const { record } = cluster;
+  const cluster = starting.use(await startVariant(variant, { ...use, faulty, splits: kind.splits }, session));
+  const { record, setSplit } = cluster;
   const roundTripMsMax = Math.max(2 * (variant.delay ?? 0), ...(use.workload.regions?.roundTripMs.flat() ?? []));
   const cleaning = starting.use(new AsyncDisposableStack());
   const patience = patienceOf(cluster, variant);
-  const stage: Stage = { cluster, program, spare: keys, roundTripMsMax, patience, cleaning };
+  const stage: Stage = { cluster, program, setSplit, spare: keys, roundTripMsMax, patience, cleaning };
   await kind.prepare?.(stage);
   const balanceAt = (index: number): Promise<number> => readBalance(cluster, index);
   const prepareRun = async (): Promise<FaultRun> => {

@@ -6,7 +6,7 @@ import { countText, timeText } from "../report/story-words.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
 import { type Machine, machineAt } from "../testbed/machine.ts";
-import { notHappened, type RunningFault, type Scene } from "./fault.ts";
+import { inBackground, notHappened, type RunningFault, type Scene } from "./fault.ts";
 
 /** A slow leader runs for a tenth of the time. Its pauses are shorter than an election timeout. */
 const slowCycle = { pausedMs: 270, runningMs: 30 };
@@ -116,11 +116,9 @@ function stall(
 }
 
 export async function restartFollower(scene: Scene): Promise<RunningFault> {
-  const { cluster, follower, cleaning, loadEnd } = scene;
+  const { cluster, follower, loadEnd } = scene;
   const beganAt = cluster.kill(follower.id, "SIGKILL");
-  const abandoned = new AbortController();
-  const signal = AbortSignal.any([cluster.signal, abandoned.signal]);
-  const comeBack: RunningFault["end"] = async () => {
+  return inBackground(scene, async (signal) => {
     await sleep(downMs, undefined, { signal });
     const restarted = performance.now() - beganAt;
     await cluster.restart(follower.id);
@@ -133,18 +131,7 @@ export async function restartFollower(scene: Scene): Promise<RunningFault> {
       `It had caught up ${when}. The log had grown by ${countText(entries)} entries since the kill.`,
     ];
     return { beganAt, moments: { restarted, caughtUp }, lines };
-  };
-  let isSettled = false;
-  const report = comeBack();
-  const settled = Promise.allSettled([report]).then(() => {
-    isSettled = true;
   });
-  // No node may start after its cluster has stopped.
-  cleaning.defer(() => {
-    abandoned.abort();
-    return settled;
-  });
-  return { isSettled: () => isSettled, end: () => report };
 }
 
 /**

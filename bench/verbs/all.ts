@@ -38,7 +38,7 @@ const runs = 3;
 /** Eight slices. A shared processor can stay slow for seconds, so with two slices a speed-up may be far above the ideal. */
 const speedUpSeconds = 12;
 
-/** `recovery` covers a leader that only stops. */
+/** `recovery` covers a leader that only stops, and the partition. */
 const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
 
 /** The parts that run without `--only`. */
@@ -160,7 +160,7 @@ function partsOf(
     ),
     recovery: part(
       recoveryBenchmark,
-      { ...common, rate: 500, fault: (["kill", "freeze"] as const).filter(isPossibleHere) },
+      { ...common, rate: 500, fault: (["kill", "freeze", "partition"] as const).filter(isPossibleHere) },
       { runs },
     ),
     faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),

@@ -1,4 +1,4 @@
-/** `juno bench recovery`: latency while a member fails or lies under steady load, and the time without commits. */
+/** `juno bench recovery`: latency while a member fails or lies, or the network splits, under steady load, and the time without commits. */
 
 import type { Fault } from "../data/axes.ts";
 import { waitMetric } from "../data/metrics.ts";

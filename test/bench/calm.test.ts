@@ -119,8 +119,8 @@ test("each variant has its own panel, and the caption names the load and the run
   const settings = { nodes: [4, 7], delay: 5, workload: "payload", payload: 64, rate: 50, runs: 3, binMs: 50 };
   const run = sampleRun("recovery", { rows, samples, settings });
   t.deepEqual(calmWarnings(rows), [
-    "In run 2 (kill, nodes=7), the cluster did not sustain the rate even before the fault; use a lower --rate.",
     "In runs 1 and 3 (kill, nodes=7), the load ended before latency was back near its level before the fault.",
+    "In run 2 (kill, nodes=7), the cluster did not sustain the rate even before the fault; use a lower --rate.",
   ]);
   t.notRegex(renderResult(run, recoveryBenchmark.headline), /^calm/m);
   const { spec } = at(recoveryBenchmark.pictures(run), 0);
@@ -129,5 +129,5 @@ test("each variant has its own panel, and the caption names the load and the run
   const svg = await renderSvg(spec);
   t.regex(svg, />The leader is killed \(nodes=4\): .*>The leader is killed \(nodes=7\): /s);
   t.regex(svg, />50 a second of texts that a contract discards, from 1 key, payload=64, delay=5; 3 runs/);
-  t.regex(svg, />Warning: In run 2 /);
+  t.regex(svg, />Warning: In runs 1 and 3 /);
 });

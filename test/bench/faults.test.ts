@@ -1,6 +1,7 @@
 /** The parts of the benchmarks' faults that need no cluster. test/e2e/bench-faults.test.ts runs each fault. */
 import test from "ava";
 import { at } from "../../bench/data/at.ts";
+import { nodesMax } from "../../bench/data/axes.ts";
 import { convertRunFile } from "../../bench/data/convert-run-file.ts";
 import { victimMetric } from "../../bench/data/metrics.ts";
 import { checkCounts, haveSameEnd } from "../../bench/faults/audit-logs.ts";
@@ -14,6 +15,7 @@ import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
 import { captioned } from "../../bench/report/save-run.ts";
 import { freshStatuses } from "../../bench/testbed/fresh-statuses.ts";
+import { isInFirstHalf } from "../../bench/testbed/links/delay-links.ts";
 import { renderComparison } from "../../bench/verbs/compare.ts";
 import { rateBetween, steadyRate, worstRate } from "../../bench/verbs/faults/answer-rates.ts";
 import { shareMetrics } from "../../bench/verbs/faults/share-report.ts";
@@ -22,6 +24,7 @@ import { jointPicture } from "../../bench/verbs/plot.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello } from "../../transport/hello.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
 import { ownClock } from "../own-clock.ts";
@@ -90,6 +93,13 @@ test("a relay replaces frames wherever the stream is cut", (t) => {
       Buffer.concat([stream.subarray(0, cut), stream.subarray(cut)].map(rewrite)),
       streamOf("a", "a", "b", "b"),
     );
+  }
+});
+
+test("neither half of a partition has a quorum, at any size that takes a fault", (t) => {
+  for (let nodes = 4; nodes <= nodesMax; nodes++) {
+    const first = [...Array(nodes).keys()].filter((id) => isInFirstHalf(id, nodes)).length;
+    t.true(Math.max(first, nodes - first) < quorumOf(nodes), `${nodes} nodes`);
   }
 });
 

@@ -4,17 +4,24 @@ import test from "ava";
 import { victimMetric } from "../../bench/data/metrics.ts";
 import type { RunFile } from "../../bench/data/run-file.ts";
 import { type Session, silentSession } from "../../bench/experiment/session.ts";
-import { momentMetrics, othersMetric } from "../../bench/faults/fault.ts";
+import { type FaultKind, momentMetrics, othersMetric } from "../../bench/faults/fault.ts";
 import { faultKinds } from "../../bench/faults/fault-kinds.ts";
 import { startFaultyCluster } from "../../bench/faults/faulty-cluster.ts";
+import { partition } from "../../bench/faults/partition.ts";
 import { measureFlood } from "../../bench/load/measure-flood.ts";
 import { demoOf } from "../../bench/load/workloads.ts";
+import { calmMetrics } from "../../bench/verbs/faults/calm-report.ts";
 import { calmMetric, shareMetrics } from "../../bench/verbs/faults/share-report.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { isNear, measured } from "./bench-measured.ts";
 import { oneOf, rowsOf } from "./bench-run-file.ts";
 
 const recovery = "recovery --quick --rate 50 --warm-up 0 --fault";
+const gapMetric = "gap from the fault to the next commit";
+
+function quietSession(): Session {
+  return { ...silentSession(new AbortController().signal, 1), engine: "simd", set: [], settings: new Map() };
+}
 
 function storyOf({ conditions }: RunFile, fault: string): string {
   return conditions?.clusters.find(({ name }) => name === fault)?.story?.lines.join("\n") ?? "";
@@ -81,13 +88,51 @@ test.serial("a restarted follower catches up, and is part of the audit", async (
   t.regex(storyOf(run, "restart"), /node0, node1, node2 and node3 have the same log/);
 });
 
+test.serial("with longer timeouts, the timeline of a frozen leader goes on past the outage", async (t) => {
+  const run = await measured(t, `${recovery} freeze --set consensus.timeoutScale=4`);
+  const gapMs = oneOf(run.rows, gapMetric);
+  t.true(gapMs > 3000);
+  const times = rowsOf(run.samples, "latency").map(({ x }) => Number(x));
+  t.true(Math.min(...times) < -900 && Math.max(...times) > gapMs);
+  // On a busy machine, latency may never get calm.
+  t.is(
+    oneOf(run.rows, calmMetrics.end) === 0,
+    run.notes.some((note) => note.startsWith("in run 1 (freeze)")),
+  );
+});
+
+test.serial("a partition stops all commits until the links return, at each size and behind delays", async (t) => {
+  const run = await measured(
+    t,
+    "recovery --quick --rate 20 --warm-up 0 --fault partition -n 4,5 --delay 5 --payload 64",
+  );
+  for (const [name, halves] of Object.entries({
+    "partition, nodes=4": /node0 and node1 were cut off from node2 and node3\..*node0, node1, node2 and node3 have/s,
+    "partition, nodes=5": /node0, node1 and node2 were cut off from node3 and node4\..*node0, .* and node4 have/s,
+  })) {
+    t.regex(storyOf(run, name), halves);
+    const returnedMs = oneOf(run.rows, momentMetrics.returned, name);
+    t.true(returnedMs > 4900 && oneOf(run.rows, gapMetric, name) > returnedMs);
+    t.true(rowsOf(run.samples, "latency", `${name}, run 1`).some(({ x }) => Number(x) > returnedMs + 1000));
+  }
+});
+
+test.serial("a flood goes on after a partition", async (t) => {
+  const run = await measured(t, "flood --quick --workload demo --open 4 --warm-up 0 --fault partition");
+  t.regex(storyOf(run, "partition"), /no node committed a later entry.*Acct2 grew by [1-9]/s);
+});
+
+test.serial("a partition whose links stay whole fails", async (t) => {
+  const kind: FaultKind = { title: "", begin: (scene) => partition({ ...scene, setSplit: async () => undefined }) };
+  await using faulty = await startFaultyCluster(kind, { nodes: 4, set: [] }, { workload: demoOf(1) }, quietSession());
+  await measureFlood(faulty, { batched: false, count: 10 });
+  const fault = await (await faulty.prepareRun()).begin();
+  while (!fault.isSettled()) await measureFlood(faulty, { batched: false, count: 10 });
+  await t.throwsAsync(fault.end(), { message: /^the fault did not happen: the log ended at index/ });
+});
+
 test.serial("a run fails if its fault did not happen, or if a command is missing or doubled", async (t) => {
-  const session: Session = {
-    ...silentSession(new AbortController().signal, 1),
-    engine: "simd",
-    set: [],
-    settings: new Map(),
-  };
+  const session = quietSession();
   const variant = { nodes: 4, set: [] };
   await using faulty = await startFaultyCluster(faultKinds.forge, variant, { workload: demoOf(1) }, session);
   // Validators report their clocks and states after the first entries, once a second. Then the cluster is idle.

@@ -194,8 +194,8 @@ test.serial("history", async (t) => {
 });
 
 test("recovery, as a process", async (t) => {
-  const { rows, samples, settings } = await measured(t, "recovery --quick --rate 50", { run: runBench });
-  const gap = oneOf(rows, "gap from the kill to the next commit");
+  const { rows, samples } = await measured(t, "recovery --quick --rate 50", { run: runBench });
+  const gap = oneOf(rows, "gap from the fault to the next commit");
   t.true(gap > 0 && gap <= oneOf(rows, "longest silence") + 1000, `gap ${gap}`);
   t.true(oneOf(rows, "longest wait of a command") > 0);
   const bins = valuesOf(samples, "throughput");
@@ -203,10 +203,11 @@ test("recovery, as a process", async (t) => {
     bins.every(([x], i) => i === 0 || Number(x) === Number(bins[i - 1]?.[0]) + 50),
     "no bin is missing",
   );
-  // The load lasts `secondsAfter` from the kill. It began within the first bin, which has room for 2.5 commands.
-  const most = 50 * (-Number(bins[0]?.[0]) / 1000 + Number(settings.secondsAfter));
+  // Each bin of latencies stands for 2.5 commands, and the last may be partly empty.
+  const due = 2.5 * valuesOf(samples, "latency").length;
   const answered = bins.reduce((sum, [, value]) => sum + value / 20, 0);
-  t.true(answered >= Math.floor(most - 2.5) && answered <= Math.ceil(most), `${answered} of at most ${most}`);
+  // On a slow machine, the answers to the two seconds of load before the drawn time may come within it.
+  t.true(answered >= Math.floor(due - 2.5) && answered <= due + 2 * 50 + 5, `${answered} answers to ${due} commands`);
 });
 
 test.serial("micro", async (t) => {

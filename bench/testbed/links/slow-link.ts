@@ -2,7 +2,7 @@
  * A slow link: a TCP relay that delays bytes like a longer or narrower wire, for kernels without `netem`.
  *
  * It delays both directions of each connection, and keeps bytes in order. It does not delay the opening of a connection, lose bytes, or
- * reorder packets.
+ * reorder packets. While it is cut, it holds all bytes, as TCP does until a broken wire works again. A reset still passes.
  */
 
 import { once } from "node:events";
@@ -26,8 +26,18 @@ export type Rewriter = (piece: Buffer) => Buffer;
 export type SlowLink = AsyncDisposable & {
   /** The port that leads to the target. */
   readonly port: number;
+  /** Also applies to connections that are opened later. Held bytes begin their delay when the cut ends. */
+  readonly setCut: (isCut: boolean) => void;
   /** Closes all connections and stops listening. */
   readonly close: () => Promise<void>;
+};
+
+/** The state that all connections of a link share. */
+type Wire = {
+  /** On the clock of `performance.now`; infinite during a cut. */
+  wholeSinceMs: number;
+  /** For each direction of each connection, the function that forwards its due bytes. */
+  readonly releases: Set<() => void>;
 };
 
 /** One direction stops reading when it holds this much: 1 Gbit/s for a quarter of a second. */
@@ -47,6 +57,7 @@ function dropUnanswered(near: Socket, far: Socket): void {
 /** Rejects if no port is free. */
 export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink> {
   const sockets = new Set<Socket>();
+  const wire: Wire = { wholeSinceMs: 0, releases: new Set() };
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => {
     const far = connect({ ...options.target, allowHalfOpen: true, noDelay: true });
     near.once("end", () => setTimeout(dropUnanswered, options.delayMs + unansweredMs, near, far).unref());
@@ -59,7 +70,7 @@ export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink>
       // A reset fails on a socket that is shutting down, and its handle then keeps the process spinning at exit.
       socket.on("error", () => (other.writableEnded || other.connecting ? other.destroy() : other.resetAndDestroy()));
       socket.once("close", () => sockets.delete(socket));
-      holdBack(socket, other, options, socket === near ? options.createRewriter?.() : undefined);
+      holdBack(socket, other, wire, options, socket === near ? options.createRewriter?.() : undefined);
     }
   });
   server.listen({ host: options.host ?? "127.0.0.1", port: 0 });
@@ -68,7 +79,11 @@ export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink>
     for (const socket of sockets) socket.destroy();
     await new Promise<void>((resolve) => server.close(() => resolve()));
   };
-  return { port: portOf(server), close, [Symbol.asyncDispose]: close };
+  const setCut = (isCut: boolean): void => {
+    wire.wholeSinceMs = isCut ? Number.POSITIVE_INFINITY : performance.now();
+    for (const release of wire.releases) release();
+  };
+  return { port: portOf(server), setCut, close, [Symbol.asyncDispose]: close };
 }
 
 /** Throws for a URL that is not `tcp://`. */
@@ -88,6 +103,7 @@ function portOf(server: Server): number {
 function holdBack(
   from: Socket,
   to: Socket,
+  wire: Wire,
   { delayMs, bytesPerSecond = Number.POSITIVE_INFINITY }: SlowLinkOptions,
   rewrite: Rewriter = (piece) => piece,
 ): void {
@@ -107,10 +123,12 @@ function holdBack(
   }
 
   function release(): void {
+    clearTimeout(timer);
     timer = undefined;
     for (let first = held[0]; first !== undefined; first = held[0]) {
       // A timer may fire slightly early by this clock.
-      const restMs = first.dueMs - performance.now();
+      const restMs = Math.max(first.dueMs, wire.wholeSinceMs + delayMs) - performance.now();
+      if (restMs === Number.POSITIVE_INFINITY) return;
       if (restMs > 0) {
         timer = setTimeout(release, Math.max(1, Math.ceil(restMs)));
         return;
@@ -126,5 +144,9 @@ function holdBack(
   from.on("data", (piece: Buffer) => hold(rewrite(piece)));
   from.once("end", () => hold(undefined));
   to.on("drain", release);
-  to.once("close", () => clearTimeout(timer));
+  wire.releases.add(release);
+  to.once("close", () => {
+    clearTimeout(timer);
+    wire.releases.delete(release);
+  });
 }

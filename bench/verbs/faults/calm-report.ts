@@ -5,7 +5,7 @@ import type { Timeline } from "../../faults/timeline.ts";
 
 export const calmMetrics = { start: "calm before the fault", end: "calm at the end" } as const;
 
-const flaws = {
+const flaws: Readonly<Record<string, string>> = {
   [calmMetrics.start]: "the cluster did not sustain the rate even before the fault; use a lower --rate",
   [calmMetrics.end]: "the load ended before latency was back near its level before the fault",
 };
@@ -17,17 +17,21 @@ export function calmFigures({ beginsCalm, endsCalm }: Timeline): Figure[] {
   ];
 }
 
-/** A sentence for each series and flaw. A run that does not begin calm cannot end calm, so it is named once. */
+/** A sentence for each flaw. A run that does not begin calm cannot end calm, so it is named once. */
 export function calmWarnings(rows: readonly Row[]): string[] {
   const flawed = rows.filter(({ metric, value }) => metric in flaws && value === 0);
-  return [...Map.groupBy(flawed, ({ series }) => series)].flatMap(([series, own]) => {
-    const firstFlaws = own.filter((row) => row === own.find(({ run }) => run === row.run));
-    return Object.entries(flaws)
-      .map(([metric, flaw]) => ({ flaw, runs: firstFlaws.filter((row) => row.metric === metric) }))
-      .filter(({ runs }) => runs.length > 0)
-      .map(({ flaw, runs }) => {
-        const numbers = new Intl.ListFormat("en-GB").format(runs.map(({ run }) => String(run)));
-        return `In ${runs.length === 1 ? "run" : "runs"} ${numbers} (${series}), ${flaw}.`;
-      });
+  const firsts = flawed.filter(
+    (row) => row === flawed.find(({ series, run }) => series === row.series && run === row.run),
+  );
+  return [...Map.groupBy(firsts, ({ metric }) => metric)].map(([metric, own]) => {
+    const places = [...Map.groupBy(own, ({ series }) => series)].map(
+      ([series, runs]) =>
+        `${runs.length === 1 ? "run" : "runs"} ${listText(runs.map(({ run }) => String(run)))} (${series})`,
+    );
+    return `In ${listText(places)}, ${flaws[metric]}.`;
   });
+}
+
+function listText(items: readonly string[]): string {
+  return new Intl.ListFormat("en-GB").format(items);
 }

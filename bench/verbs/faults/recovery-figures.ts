@@ -28,7 +28,7 @@ export type Recovery = {
 
 export function recoveryFigures(timeline: Timeline, recovery: Recovery, kind: FaultKind): Figure[] {
   const { ended, regional } = timeline;
-  const own = kind.culprit === "leader" ? gapFigures(recovery) : [rateFigure(timeline)];
+  const own = kind.culprit === "leader" || kind.splits ? gapFigures(recovery) : [rateFigure(timeline)];
   const longestMs = Math.max(recovery.longestMs, longestWaitMs(ended.victim ?? { answers: [] }));
   const others: Figure[] = ended.victim === undefined ? [] : [[othersMetric, "ms", recovery.longestMs]];
   return [

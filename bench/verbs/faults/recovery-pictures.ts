@@ -6,7 +6,7 @@ import type { RunFile } from "../../data/run-file.ts";
 import { labelled, ofMetric, type Row, type Spread, type Summary, spreadOf } from "../../data/series.ts";
 import { isSameVariant, variantLabel } from "../../data/traits.ts";
 import { type Moment, momentMetrics } from "../../faults/fault.ts";
-import { faultKinds, isAudited } from "../../faults/fault-kinds.ts";
+import { causesText, faultKinds } from "../../faults/fault-kinds.ts";
 import { type Panel, type Picture, picture, samplePoints } from "../../report/charts.ts";
 import { timeText } from "../../report/story-words.ts";
 import { loadTitle } from "../../report/titles.ts";
@@ -21,6 +21,7 @@ const momentLabels: readonly (readonly [Moment, string])[] = [
   ["replaced", "replaced"],
   ["restarted", "started again"],
   ["caughtUp", "caught up"],
+  ["returned", "links returned"],
 ];
 
 export function pictures(file: RunFile): Picture[] {
@@ -63,7 +64,8 @@ export function pictures(file: RunFile): Picture[] {
   });
   const load = `${settings.rate} a second of ${loadTitle(settings)}; the slowest command of every ${settings.binMs} ms`;
   const faults = waits.map(faultOf);
-  const question = `How long do commands wait when ${faults.some(isAudited) ? "a member is faulty" : "the leader fails"}?`;
+  const onlyStop = faults.every((fault) => faultKinds[fault].onlyStops || faultKinds[fault].splits);
+  const question = `How long do commands wait when ${causesText(faults, onlyStop ? "the leader fails" : "a member is faulty")}?`;
   const limit = faults.every((fault) => faultKinds[fault].culprit === "leader") ? limitText : "";
   return [picture("recovery", setup, { question, load, limit, warnings: calmWarnings(file.rows) }, panels, 1)];
 }

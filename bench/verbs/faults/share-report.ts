@@ -4,7 +4,7 @@ import { victimMetric } from "../../data/metrics.ts";
 import type { RunFile } from "../../data/run-file.ts";
 import { ofMetric, type Summary } from "../../data/series.ts";
 import { momentMetrics, programMetric } from "../../faults/fault.ts";
-import { faultKinds } from "../../faults/fault-kinds.ts";
+import { causesText, faultKinds } from "../../faults/fault-kinds.ts";
 import { barPanel, type Panel, type Picture, picture } from "../../report/charts.ts";
 import { shownWithSpread } from "../../report/result-table.ts";
 import { timeText } from "../../report/story-words.ts";
@@ -72,7 +72,8 @@ export function sharePicture({ benchmark, setup, settings, summary }: RunFile): 
       marks: panel.marks.map(({ points }) => ({ kind: "bar", points, reference: 1 })),
     };
   });
-  const question = "How much of their rate do honest clients keep when a member is faulty?";
+  const faults = summary.map(({ traits }) => traits?.fault).filter((fault) => fault !== undefined);
+  const question = `How much of their rate do honest clients keep when ${causesText(faults, "a member is faulty")}?`;
   return picture(benchmark, setup, { question, load: loadTitle(settings), warnings: lateChanges(summary) }, panels, 1);
 }
 

@@ -190,10 +190,11 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Latency over time when a member fails or lies",
+    brief: "Latency over time when a member fails or lies, or the network splits",
     customUsage: [
       { input: "--fault equivocate --runs 1", brief: "watch a lying leader being caught, in about a minute" },
-      { input: "--nodes 7 --rate 200", brief: "a larger cluster, less load" },
+      { input: "--fault partition --runs 1", brief: "five seconds without a quorum, and the recovery" },
+      { input: "--nodes 4,7 --rate 200", brief: "two sizes, with less load" },
       { input: "--workload load.mjs --keys 8", brief: "with your own commands" },
       { input: "--fault kill,freeze,slow --runs 3", brief: "three ways in which a leader can fail" },
     ],
