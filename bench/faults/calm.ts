@@ -63,6 +63,11 @@ export function endingAt(nowMs: number, commands: Commands, outage: Outage): "ca
   return nowMs < settledMs + outage.calmWithinMs ? undefined : "not calm";
 }
 
+/** Judges a finished load again, since its last commands were too young for `endingAt`. */
+export function hasCalmEnd(commands: Commands, loadEndMs: number, { calmLatencyMs }: Outage): boolean {
+  return calmLatencyMs !== undefined && isCalm(commands, loadEndMs - calmMs, loadEndMs, calmLatencyMs);
+}
+
 /** Judges the commands that were due in a span. */
 function isCalm({ answers, unanswered }: Commands, fromMs: number, toMs: number, latencyMs: number): boolean {
   const isInSpan = (dueMs: number): boolean => dueMs >= fromMs && dueMs <= toMs;

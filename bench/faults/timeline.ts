@@ -13,7 +13,7 @@ import { p99MsMaxIn } from "../load/saturation.ts";
 import type { Driver } from "../load/workloads.ts";
 import type { BenchCluster } from "../testbed/bench-cluster.ts";
 import { watchOtherPrograms } from "../testbed/machine.ts";
-import { type Commands, calmLatencyMsOf, calmMs, endingAt, levelMsOf, type Outage } from "./calm.ts";
+import { type Commands, calmLatencyMsOf, calmMs, endingAt, hasCalmEnd, levelMsOf, type Outage } from "./calm.ts";
 import type { BegunFault, EndedFault, FaultyCluster } from "./faulty-cluster.ts";
 
 /** With the default timeouts. */
@@ -66,8 +66,7 @@ export async function runTimeline(cluster: FaultyCluster, plan: TimelinePlan, se
   if (driver === undefined) throw new Error("assert: the clients run on this thread");
   const { begin, audit } = await cluster.prepareRun();
   const leader = await cluster.leader();
-  // The first commands are slow: a client that has rested asks for its request numbers, and single commands run other code than a flood.
-  const drawnFromMs = 2 * sustainedMsOf(cluster);
+  const drawnFromMs = leadInMsOf(sustainedMsOf(cluster));
   const watch: Watch = { cluster, plan, drawnFromMs, queriesDueMs: new Set(), checkedMs: 0 };
   const inject = async (): Promise<BegunFault> => {
     try {
@@ -96,14 +95,17 @@ export async function runTimeline(cluster: FaultyCluster, plan: TimelinePlan, se
   if (!kind.onlyStops) await audit(loop.sent, ended);
   const faultMs = ended.beganAt - loop.startedAt;
   const before = loop.answers.filter(({ answeredMs }) => answeredMs >= drawnFromMs && answeredMs < faultMs);
+  const loadEndMs = dueAt(rate, all.sent - 1);
+  const { outage, ending } = watch;
+  if (outage === undefined) throw new Error("assert: the load ends only after the fault");
   return {
     loop,
     queries,
     drawnFromMs,
     faultMs,
-    loadEndMs: dueAt(rate, all.sent - 1),
-    beginsCalm: watch.outage?.calmLatencyMs !== undefined,
-    endsCalm: watch.ending === "calm",
+    loadEndMs,
+    beginsCalm: outage.calmLatencyMs !== undefined,
+    endsCalm: ending === "calm" && hasCalmEnd(loop, loadEndMs, outage),
     ended,
     regional: regions ? openLoopFigures(regions, before, { rate, nodes: cluster.layout.nodes.length, leader }) : [],
   };
@@ -111,7 +113,12 @@ export async function runTimeline(cluster: FaultyCluster, plan: TimelinePlan, se
 
 /** The usual length of the load, for estimates. A fault lasts for about five seconds. */
 export function usualSecondsOf({ secondsBefore, secondsAfterMin }: TimelinePlan): number {
-  return (2 * p99MsMaxIn(undefined)) / 1000 + secondsBefore + Math.max(secondsAfterMin, 5 + calmMs / 1000);
+  return leadInMsOf(p99MsMaxIn(undefined)) / 1000 + secondsBefore + Math.max(secondsAfterMin, 5 + calmMs / 1000);
+}
+
+/** The first commands are slow: a client that has rested asks for its request numbers, and the nodes compile other code than in a flood. */
+function leadInMsOf(sustainedMs: number): number {
+  return 2 * sustainedMs;
 }
 
 function sustainedMsOf({ p99MsMax }: FaultyCluster): number {

@@ -4,7 +4,7 @@ import { at } from "../../bench/data/at.ts";
 import { waitMetric } from "../../bench/data/metrics.ts";
 import type { Row } from "../../bench/data/series.ts";
 import { nameOf, type Traits } from "../../bench/data/traits.ts";
-import { calmLatencyMsOf, endingAt, levelMsOf, type Outage } from "../../bench/faults/calm.ts";
+import { calmLatencyMsOf, endingAt, hasCalmEnd, levelMsOf, type Outage } from "../../bench/faults/calm.ts";
 import { renderSvg } from "../../bench/report/draw-picture.ts";
 import { renderResult } from "../../bench/report/result-table.ts";
 import { calmMetrics, calmWarnings } from "../../bench/verbs/faults/calm-report.ts";
@@ -77,6 +77,17 @@ test("one late command in twenty is calm, but not more", (t) => {
   t.deepEqual([21, 20, 18].map(endingWith), ["calm", "calm", "not calm"]);
 });
 
+test("a load whose last commands turn out to be late has no calm end", (t) => {
+  const endWith = (lateCount: number): boolean => {
+    const answers = Array.from({ length: 100 }, (_, i) => ({
+      dueMs: 9000 - 20 * i,
+      answeredMs: 9000 - 20 * i + (i < lateCount ? 500 : 10),
+    }));
+    return hasCalmEnd({ answers, unanswered: [] }, 9000, usual);
+  };
+  t.deepEqual([4, 5, 6].map(endWith), [true, true, false]);
+});
+
 test("a span without commands is not calm", (t) => {
   t.is(endingAt(10_000, { answers: [], unanswered: [] }, usual), undefined);
 });
@@ -119,7 +130,7 @@ test("each variant has its own panel, and the caption names the load and the run
   const settings = { nodes: [4, 7], delay: 5, workload: "payload", payload: 64, rate: 50, runs: 3, binMs: 50 };
   const run = sampleRun("recovery", { rows, samples, settings });
   t.deepEqual(calmWarnings(rows), [
-    "In runs 1 and 3 (kill, nodes=7), the load ended before latency was back near its level before the fault.",
+    "In runs 1 and 3 (kill, nodes=7), the load ended while latency was well above its level before the fault.",
     "In run 2 (kill, nodes=7), the cluster did not sustain the rate even before the fault; use a lower --rate.",
   ]);
   t.notRegex(renderResult(run, recoveryBenchmark.headline), /^calm/m);

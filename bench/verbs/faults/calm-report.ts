@@ -7,7 +7,7 @@ export const calmMetrics = { start: "calm before the fault", end: "calm at the e
 
 const flaws: Readonly<Record<string, string>> = {
   [calmMetrics.start]: "the cluster did not sustain the rate even before the fault; use a lower --rate",
-  [calmMetrics.end]: "the load ended before latency was back near its level before the fault",
+  [calmMetrics.end]: "the load ended while latency was well above its level before the fault",
 };
 
 export function calmFigures({ beginsCalm, endsCalm }: Timeline): Figure[] {
