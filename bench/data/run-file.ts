@@ -7,8 +7,7 @@ import type { Comparison } from "./comparison.ts";
 import { type Conditions, noConditions } from "./journal.ts";
 import { stageNames } from "./metrics.ts";
 import type { Refusals } from "./refusals.ts";
-import type { Row, Summary } from "./series.ts";
-import { summarize } from "./series.ts";
+import { type Row, type Summary, summarize } from "./series.ts";
 import type { Setup } from "./setup.ts";
 import type { Traits } from "./traits.ts";
 

@@ -1,10 +1,8 @@
 /** A treatment whose turn consists of floods. `flood`, `throughput`, `first` and `hosts` differ only in what they send and record. */
 
 import type { Settings } from "../data/run-file.ts";
-import type { Figure } from "../data/series.ts";
-import { labelled } from "../data/series.ts";
-import type { Traits } from "../data/traits.ts";
-import { nameOf } from "../data/traits.ts";
+import { type Figure, labelled } from "../data/series.ts";
+import { nameOf, type Traits } from "../data/traits.ts";
 import { batchCommands, commandsInFlight, type Flood, isPromptFlood, openMin } from "../load/generator.ts";
 import type { Random } from "../load/random.ts";
 import type { Workload } from "../load/workloads.ts";
@@ -13,8 +11,7 @@ import { comparedOf } from "./figures.ts";
 import { type Observed, observe } from "./observe.ts";
 import { withQuietClient } from "./quiet-client.ts";
 import type { Session } from "./session.ts";
-import type { Use, VariantCluster } from "./start-variant.ts";
-import { healthyCluster } from "./start-variant.ts";
+import { healthyCluster, type Use, type VariantCluster } from "./start-variant.ts";
 import type { Variant } from "./sweep.ts";
 import type { Treatment, TreatmentPlan } from "./treatment.ts";
 

@@ -20,15 +20,12 @@ import { measureFlood } from "../load/measure-flood.ts";
 import { loadWorkload } from "../load/own-workload.ts";
 import type { Workload } from "../load/workloads.ts";
 import { floodSecondsOf, startSecondsOf, warmUpSecondsOf } from "./durations.ts";
-import type { Room } from "./room.ts";
-import { requireFilesFor, stayingOf } from "./room.ts";
+import { type Room, requireFilesFor, stayingOf } from "./room.ts";
 import type { Session } from "./session.ts";
 import { processNodesOf } from "./sweep.ts";
 import { inTurns, sharedCountsOf } from "./take-turns.ts";
-import type { Experiment, ExperimentPlan, Subject, Treatment } from "./treatment.ts";
-import { blocksOf } from "./treatment.ts";
-import type { WarmUpPlan } from "./warm-up.ts";
-import { perMessage, warmUp } from "./warm-up.ts";
+import { blocksOf, type Experiment, type ExperimentPlan, type Subject, type Treatment } from "./treatment.ts";
+import { perMessage, type WarmUpPlan, warmUp } from "./warm-up.ts";
 
 const leadInSeconds = 1;
 /** A client can send more in a second than a large cluster answers in ten. */

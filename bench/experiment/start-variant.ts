@@ -17,16 +17,14 @@ import {
 import { freshStatuses } from "../testbed/fresh-statuses.ts";
 import { startGenerators } from "../testbed/generator-calls.ts";
 import { type Relays, startRelays } from "../testbed/links/delay-links.ts";
-import type { LinkedHost } from "../testbed/links/network-namespace.ts";
-import { bridgeAddress, limitLink } from "../testbed/links/network-namespace.ts";
+import { bridgeAddress, type LinkedHost, limitLink } from "../testbed/links/network-namespace.ts";
 import { startGeneratorThreads } from "../testbed/local-generators.ts";
 import { connectSpareClient } from "../testbed/spare-client.ts";
 import type { SweptCluster } from "../testbed/swept-cluster.ts";
 import type { Observable } from "./observe.ts";
 import { quietCommand } from "./quiet-client.ts";
 import type { Session } from "./session.ts";
-import type { Variant } from "./sweep.ts";
-import { p99MsMaxOf } from "./sweep.ts";
+import { p99MsMaxOf, type Variant } from "./sweep.ts";
 import type { ClusterSource, Subject } from "./treatment.ts";
 
 export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {

@@ -4,8 +4,7 @@ import { Stop } from "../../cli/stop.ts";
 import { nameOf } from "../data/traits.ts";
 import { withoutSide } from "../data/turn.ts";
 import type { Random } from "../load/random.ts";
-import type { Session } from "./session.ts";
-import { reasonOf } from "./session.ts";
+import { reasonOf, type Session } from "./session.ts";
 import type { Variant } from "./sweep.ts";
 
 /** Drawing takes seconds. A comparison has many short turns, so it is saved at most this often, and never between its two sides. */

@@ -2,8 +2,7 @@
 
 import type { WarmUpRecord } from "../data/journal.ts";
 import { labelled } from "../data/series.ts";
-import type { WithTraits } from "../data/traits.ts";
-import { nameOf } from "../data/traits.ts";
+import { nameOf, type WithTraits } from "../data/traits.ts";
 import { batchCommands, type Flood, openMin } from "../load/generator.ts";
 import type { Extent, WarmUp } from "../load/keep-open.ts";
 import { type Generated, measureFlood, type Target, warmUpCommands, warmUpSecondsMax } from "../load/measure-flood.ts";

@@ -2,8 +2,7 @@
 
 import { at } from "../data/at.ts";
 import { runsMax } from "../data/axes.ts";
-import type { ComparedLoad, Comparison } from "../data/comparison.ts";
-import { isSecondFaster } from "../data/comparison.ts";
+import { type ComparedLoad, type Comparison, isSecondFaster } from "../data/comparison.ts";
 import { comparisonRisk, type Interval, pairRuns, runsMin, sameWithin } from "../data/ratio-interval.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { commitText } from "../data/setup.ts";

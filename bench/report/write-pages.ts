@@ -45,7 +45,7 @@ export const publishedPictures: Readonly<Record<string, string>> = {
   sizes: "Latency under load, by cluster size",
   flood: "How do the leader's batches follow the load?",
   "flood-effects": "Throughput, latency and memory",
-  recovery: "How long does a cluster pause when its leader fails?",
+  recovery: "How long does a cluster pause when its leader fails or the network splits?",
   faults: "How much of their rate do honest clients keep when a member is faulty?",
   regions: "How close is latency to what the distances allow?",
   micro: "How fast does each engine check signatures?",

@@ -33,8 +33,7 @@ import { readNodeSettings } from "../testbed/node-settings.ts";
 import { boundNotes } from "./latency/rate-bounds.ts";
 import { latencyNotes, latencyTable } from "./latency/rate-table.ts";
 import { latencyBenchmark, measureWay, warmUpSeconds } from "./latency.ts";
-import type { OutsideSizes } from "./outside-floods.ts";
-import { commandsSent, outsideFigures, outsideFloods, sendingNames } from "./outside-floods.ts";
+import { commandsSent, type OutsideSizes, outsideFigures, outsideFloods, sendingNames } from "./outside-floods.ts";
 import { requireCompatible } from "./refused-flags.ts";
 import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 

@@ -1,8 +1,7 @@
 /** `juno bench first`: floods and latency of the demo on one cluster, in two minutes. */
 
 import type { Measured, RunFile } from "../data/run-file.ts";
-import type { Sending } from "../experiment/flood-treatment.ts";
-import { floodTreatment } from "../experiment/flood-treatment.ts";
+import { floodTreatment, type Sending } from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";

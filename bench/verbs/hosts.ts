@@ -5,18 +5,14 @@ import type { Checked } from "../../wire/types.ts";
 import { at } from "../data/at.ts";
 import type { ClusterRecord } from "../data/journal.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
-import type { Figure } from "../data/series.ts";
-import { ofMetric, type Row } from "../data/series.ts";
-import type { WithTraits } from "../data/traits.ts";
-import { nameOf, withoutSwept } from "../data/traits.ts";
-import type { FloodPreset } from "../experiment/flood-treatment.ts";
-import { floodTreatment, sendingTraits } from "../experiment/flood-treatment.ts";
+import { type Figure, ofMetric, type Row } from "../data/series.ts";
+import { nameOf, type WithTraits, withoutSwept } from "../data/traits.ts";
+import { type FloodPreset, floodTreatment, sendingTraits } from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
 import type { Use, VariantCluster } from "../experiment/start-variant.ts";
-import type { Variant } from "../experiment/sweep.ts";
-import { variantsOf, withMoreTraits } from "../experiment/sweep.ts";
+import { type Variant, variantsOf, withMoreTraits } from "../experiment/sweep.ts";
 import type { Treatment } from "../experiment/treatment.ts";
 import type { ExtentFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { extentsOf } from "../load/measure-flood.ts";
@@ -24,11 +20,9 @@ import { demoOf, settingsOf, workloadOf } from "../load/workloads.ts";
 import { dotPanel, type Panel, type Picture, picture, pointsOf } from "../report/charts.ts";
 import type { Report } from "../report/report.ts";
 import { runsTitle } from "../report/titles.ts";
-import type { LinkedHost } from "../testbed/links/network-namespace.ts";
-import { namespacesObstacle, usualTcp } from "../testbed/links/network-namespace.ts";
+import { type LinkedHost, namespacesObstacle, usualTcp } from "../testbed/links/network-namespace.ts";
 import { sharedLayout } from "../testbed/shared-layout.ts";
-import type { OutsideSizes } from "./outside-floods.ts";
-import { outsideFigures, outsideFloods, sendingNames } from "./outside-floods.ts";
+import { type OutsideSizes, outsideFigures, outsideFloods, sendingNames } from "./outside-floods.ts";
 
 export type HostsFlags = CommonFlags &
   WorkloadFlags &

@@ -9,10 +9,8 @@ import { exitCodes } from "../../cli/exit-codes.ts";
 import { packageRoot } from "../data/installation.ts";
 import { createJournal } from "../data/journal.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
-import type { Figure } from "../data/series.ts";
-import { ofMetric, type Row } from "../data/series.ts";
-import type { Traits } from "../data/traits.ts";
-import { nameOf } from "../data/traits.ts";
+import { type Figure, ofMetric, type Row } from "../data/series.ts";
+import { nameOf, type Traits } from "../data/traits.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
 import type { Treatment, TreatmentPlan } from "../experiment/treatment.ts";
@@ -24,8 +22,16 @@ import { runsTitle } from "../report/titles.ts";
 import { findEtcd } from "../testbed/peers/etcd-cluster.ts";
 import { hasH2load } from "../testbed/peers/h2load.ts";
 import { findPostgres } from "../testbed/peers/postgres-cluster.ts";
-import type { PeerLoad, PeersSubject, Systems } from "./peers/systems.ts";
-import { byH2load, measures, members, shareSystems, valueLength } from "./peers/systems.ts";
+import {
+  byH2load,
+  measures,
+  members,
+  type PeerLoad,
+  type PeersSubject,
+  type Systems,
+  shareSystems,
+  valueLength,
+} from "./peers/systems.ts";
 import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type PeersFlags = CommonFlags &

@@ -3,8 +3,7 @@
 import { Stop } from "../../cli/stop.ts";
 import { applicationsApart, oneThreadForAll } from "../../cluster/node/flaw-of-sharing.ts";
 import { layouts } from "../../config/layouts.ts";
-import type { Fault, Via } from "../data/axes.ts";
-import { faultNames, workloadNames } from "../data/axes.ts";
+import { type Fault, faultNames, type Via, workloadNames } from "../data/axes.ts";
 import { faultKinds, isAudited, isPossibleHere } from "../faults/fault-kinds.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import type { NodeSettings } from "../testbed/node-settings.ts";

@@ -8,15 +8,19 @@ import type { Measured, RunFile } from "../data/run-file.ts";
 import { labelled, ofMetric, type Summary } from "../data/series.ts";
 import { type Traits, variantLabel } from "../data/traits.ts";
 import { lengthFigures } from "../experiment/figures.ts";
-import type { Sending } from "../experiment/flood-treatment.ts";
-import { equalFloods, floodTreatment, inFlightSetting, sendingTraits } from "../experiment/flood-treatment.ts";
+import {
+  equalFloods,
+  floodTreatment,
+  inFlightSetting,
+  type Sending,
+  sendingTraits,
+} from "../experiment/flood-treatment.ts";
 import type { Observed } from "../experiment/observe.ts";
 import { memoryOf } from "../experiment/room.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
 import { runsOf, sweepSettings, variantsOf, withMoreTraits, withOneLayout } from "../experiment/sweep.ts";
-import type { TreatmentPlan } from "../experiment/treatment.ts";
-import { blocksOf } from "../experiment/treatment.ts";
+import { blocksOf, type TreatmentPlan } from "../experiment/treatment.ts";
 import type { ExtentFlags, SweepFlags, WorkloadFlags } from "../load/load-flags.ts";
 import { busyMetric, extentsOf } from "../load/measure-flood.ts";
 import { mixedFigures } from "../load/request-kinds.ts";

@@ -1,15 +1,12 @@
 /** The figures and the samples of one run of `juno bench recovery`. */
 
 import { waitMetric } from "../../data/metrics.ts";
-import type { Figure, Row } from "../../data/series.ts";
-import { labelled } from "../../data/series.ts";
+import { type Figure, labelled, type Row } from "../../data/series.ts";
 import { calmMs, levelMsOf } from "../../faults/calm.ts";
-import type { FaultKind } from "../../faults/fault.ts";
-import { othersMetric } from "../../faults/fault.ts";
+import { type FaultKind, othersMetric } from "../../faults/fault.ts";
 import type { EndedFault } from "../../faults/faulty-cluster.ts";
 import type { Timeline } from "../../faults/timeline.ts";
-import type { Answer, OpenLoop } from "../../load/open-loop.ts";
-import { longestWaitMs } from "../../load/open-loop.ts";
+import { type Answer, longestWaitMs, type OpenLoop } from "../../load/open-loop.ts";
 import { calmFigures } from "./calm-report.ts";
 import { victimSeries } from "./recovery-pictures.ts";
 

@@ -12,10 +12,8 @@ import { askToStop, launchedMark, listenToStopSignals } from "../../../cluster/o
 import type { Checked } from "../../../wire/types.ts";
 import { moduleFile } from "../../data/installation.ts";
 import type { Session } from "../../experiment/session.ts";
-import type { LinkedHost } from "../../testbed/links/network-namespace.ts";
-import { makeHosts, namespaceFile } from "../../testbed/links/network-namespace.ts";
-import type { HostsFlags } from "../hosts.ts";
-import { hostsReport, measureOnHosts } from "../hosts.ts";
+import { type LinkedHost, makeHosts, namespaceFile } from "../../testbed/links/network-namespace.ts";
+import { type HostsFlags, hostsReport, measureOnHosts } from "../hosts.ts";
 import { runBenchmark } from "../run-benchmark.ts";
 
 /** `name` is that of the run's files. With `maySkip`, a machine without namespaces is no failure. */
