@@ -100,8 +100,11 @@ export function renderCsv(
   facts: readonly Fact[] = setupColumns,
 ): string {
   const values = facts.map((column) => factText(setup[column]));
-  const asked =
-    settings === undefined ? {} : { workload: String(settings.workload ?? ""), settings: JSON.stringify(settings) };
+  // In a run with several workloads, the settings name only the main one.
+  const hasSeveral = rows.some(({ traits }) => traits?.workload !== undefined);
+  const asked = settings === undefined ? [] : ["workload", "settings"];
+  const askedOf = ({ traits }: Row): string[] =>
+    settings === undefined ? [] : [String((hasSeveral ? traits : settings)?.workload ?? ""), JSON.stringify(settings)];
   const swept = traitColumns(
     rows.map(({ traits }) => traits?.swept ?? {}),
     "swept",
@@ -116,11 +119,11 @@ export function renderCsv(
       taken,
     ),
   ];
-  const header = [...columns, ...facts, ...Object.keys(asked), ...traits.map(({ heading }) => heading)];
+  const header = [...columns, ...facts, ...asked, ...traits.map(({ heading }) => heading)];
   const lines = rows.map((row, line) => [
     ...columns.map((column) => row[column]),
     ...values,
-    ...Object.values(asked),
+    ...askedOf(row),
     ...traits.map(({ cells }) => cells[line] ?? null),
   ]);
   return csvOf([header, ...lines], false);
@@ -141,7 +144,7 @@ function traitColumns(
   }));
 }
 
-function traitCells({ swept: _, ...traits }: Traits = {}): Cells {
+function traitCells({ swept: _, workload: _hasColumn, ...traits }: Traits = {}): Cells {
   return { ...traits, stage: traits.stage === undefined ? undefined : stageNames[traits.stage] };
 }
 

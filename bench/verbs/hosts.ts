@@ -87,7 +87,7 @@ export async function measureOnHosts(
   const chosen = { mbit: mbit ?? (isBySize ? 10 : 1000), delayMs: delay ?? 0 };
   // Each node has its own address, so it would choose its threads as if it had this machine to itself.
   const layout = session.settings.has("threads.layout") ? {} : { layout: sharedLayout(Math.max(...counts)) };
-  const plan = { sizes, isBySize, rows: session.keptRows() };
+  const plan = { sizes, isBySize, rows: session.keptRows(), terms: session.keptRows() };
   const treatments = (isChosen ? [chosen] : networks).flatMap((network) =>
     workloads.flatMap((load) =>
       // Sizes never take turns here, so two of them are no sides of a comparison.
@@ -102,6 +102,7 @@ export async function measureOnHosts(
     ...settingsOf(isBySize ? at(workloads, 0) : workload),
     ...(isBySize ? { nodes: counts, ...chosen } : { nodes: at(counts, 0) }),
     tcp,
+    ...(isBySize && layout.layout && { sharedLayout: layout.layout }),
     ...(down && { down }),
     ...sizes,
   };
@@ -112,13 +113,16 @@ export async function measureOnHosts(
     "relays on a thread of their own delay every connection, one way by the time given; they lose nothing.",
     "elections and planned hand-overs include those of the warm-up; leader changes are those of the measured floods.",
   ];
-  return { ...measured, rows: [...measured.rows, ...termRows(session.journal.clusters, measured.rows)], notes };
+  return { ...measured, notes };
 }
+
+/** `terms` has the rows of `termRows`. */
+type Plan = { readonly sizes: OutsideSizes; readonly isBySize: boolean; readonly rows: Row[]; readonly terms: Row[] };
 
 function treatmentOf(
   variant: Variant,
   use: Use,
-  { sizes, isBySize, rows }: { readonly sizes: OutsideSizes; readonly isBySize: boolean; readonly rows: Row[] },
+  { sizes, isBySize, rows, terms }: Plan,
   session: Session,
 ): Treatment<VariantCluster> {
   const { batched, single, alone } = outsideFloods(sizes);
@@ -139,9 +143,18 @@ function treatmentOf(
     ])
       rows.push({ ...same, metric, unit, value });
   };
+  const treatment = floodTreatment({ variant, use, runs: sizes.runs, floods, record }, session);
+  const start = async (): Promise<VariantCluster> => {
+    const cluster = await treatment.start();
+    const stop = async (): Promise<void> => {
+      // A cluster counts its terms when it stops.
+      await cluster[Symbol.asyncDispose]();
+      terms.splice(0, terms.length, ...termRows(session.journal.clusters, rows));
+    };
+    return { ...cluster, [Symbol.asyncDispose]: stop };
+  };
   // The clusters have the same addresses, so only one can exist at a time.
-  const block = nameOf(variant.traits);
-  return { ...floodTreatment({ variant, use, runs: sizes.runs, floods, record }, session), block };
+  return { ...treatment, start, block: nameOf(variant.traits) };
 }
 
 /** A run varies either the size or the links. */
@@ -163,7 +176,9 @@ function termRows(clusters: readonly ClusterRecord[], measured: readonly Row[]):
   return groups
     .filter(([x]) => measured.some((row) => row.x === x))
     .flatMap(([, group]) => {
-      const same = { series: "", ...placeOf(at(group, 0)), run: 1, unit: "terms" };
+      const first = at(group, 0);
+      const { mbit = 0, delayMs = 0 } = first.traits ?? {};
+      const same = { series: "", traits: { mbit, delayMs }, ...placeOf(first), run: 1, unit: "terms" };
       const sum = (how: "elections" | "handOvers"): number => group.reduce((total, cluster) => total + cluster[how], 0);
       return [
         { ...same, metric: "elections", value: sum("elections") },

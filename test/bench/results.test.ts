@@ -122,14 +122,16 @@ test("the CSV ends with a column for each swept value and each other trait, and 
   const [header = [], ...lines]: string[][] = parse(renderCsv(rows, setup, settings));
   t.deepEqual(header.slice(0, plain.length), plain);
   t.is(new Set(header).size, header.length);
+  const workloads = lines.map((line) => line[header.indexOf("workload")]);
+  t.deepEqual(workloads, ["", "", "demo", ""], "rows that have their own workloads never get that of the settings");
   t.deepEqual(
     [header, ...lines].map((line) => line.slice(plain.length).join()),
     [
-      "open,swept_engine,rate,via,percentile,stage,fault,isVictim,trait_workload,trait_cores,trait_rate",
-      "8,simd,'=1+1,gateway,99.9,,,,,,",
-      "64,,,,,sent late,kill,true,,,",
-      ",,,,,,,,demo,1,500",
-      ",,,,,,,,,,",
+      "open,swept_engine,rate,via,percentile,stage,fault,isVictim,trait_cores,trait_rate",
+      "8,simd,'=1+1,gateway,99.9,,,,,",
+      "64,,,,,sent late,kill,true,,",
+      ",,,,,,,,1,500",
+      ",,,,,,,,,",
     ],
   );
   t.regex(renderCsv(rows, setup, undefined, ["commit"]), /^series,.*,value,commit,open,swept_engine,.*,trait_cores,/);

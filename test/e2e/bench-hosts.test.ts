@@ -35,6 +35,17 @@ withHosts(`each size has a limit, a warm-up and elections of its own${needs}`, a
   t.false(readdirSync("/run/netns").some((name) => name.startsWith(`juno-bench-${pid}-`)));
 });
 
+withHosts(`Ctrl-C keeps the figures and the elections of the networks that have ended${needs}`, async (t) => {
+  const folders = benchFolders(t);
+  const line = "hosts --quick --nodes 1 --workload demo --seconds 1 --warm-up 0 --json --out";
+  const { code, stdout } = await runBench(folders, [...line.split(" "), folders.out], (text) =>
+    text.includes("run 1 of 1, 100 Mbit/s"),
+  );
+  t.is(code, 1);
+  t.like(rowsOf(JSON.parse(stdout).rows, "elections")[0], { x: "unlimited, 0 ms", traits: { mbit: 0, delayMs: 0 } });
+  t.deepEqual([processesOf(folders), readdirSync(folders.temporary)], [[], []]);
+});
+
 withHosts(`each network gets its own rate and delay on the same hosts${needs}`, async (t) => {
   const folders = benchFolders(t);
   const line = "hosts --quick --nodes 2 --workload demo --commands 64 --warm-up 0 --json --out";

@@ -109,7 +109,7 @@ export function binRows(loop: Pick<OpenLoop, "answers" | "endedMs">, killedMs: n
   }
   return [...bins].map(([bin, count]) => ({
     series: `run ${run}`,
-    xName: "time from the kill (ms)",
+    xName: "time from the fault (ms)",
     x: bin * binMs,
     run,
     metric: "throughput",
