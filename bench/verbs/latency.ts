@@ -204,7 +204,7 @@ function treatmentOf(
           const { side } = variant;
           const traits = { ...variant.traits, via };
           const figures = await observe({ ...target, gatewayUs: overHttp?.cpuUs }, offer, traits, session.journal);
-          const name = nameOf({ ...traits, rate: offer.rate });
+          const name = labelled(nameOf(traits), `${offer.rate}/s`);
           if (side !== undefined) session.journal.turns.push({ side, name, run, ...comparedOf(figures, "steady") });
           return figures;
         };

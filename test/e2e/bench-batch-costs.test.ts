@@ -5,17 +5,18 @@ import { batchCosts } from "../../bench/experiment/batch-costs.ts";
 import { measured } from "./bench-measured.ts";
 import { rowsOf } from "./bench-run-file.ts";
 
-/** For a batch of one command, which takes an AE to each follower and two rounds of votes. */
-function predicted(nodes: number, isThroughLeader: boolean): Record<string, number> {
+/** The least and the most for a batch of one command, which takes an AE to each follower and two rounds of votes. */
+function predicted(nodes: number, isThroughLeader: boolean): Record<string, number[]> {
   const followers = nodes - 1;
   const quorum = nodes - Math.floor(followers / 3);
-  const roundMessages = isThroughLeader ? 2 * followers : nodes * followers;
-  // A node that collects votes checks only those that it needs next to its own. A certificate comes in a signed message.
-  const roundChecks = isThroughLeader ? quorum - 1 + followers * (quorum + 1) : nodes * (quorum - 1);
+  const messages = followers + 2 * (isThroughLeader ? 2 * followers : nodes * followers);
+  // A certificate comes in a signed message.
+  const roundChecks = (votes: number) => (isThroughLeader ? votes + followers * (quorum + 1) : nodes * votes);
   return {
-    "messages between nodes per batch": followers + 2 * roundMessages,
-    // Each node checks the client's signature, and each follower the leader's.
-    "signatures checked per batch": nodes + followers + 2 * roundChecks,
+    "messages between nodes per batch": [messages, messages],
+    // Each node checks the client's signature, and each follower the leader's. A node that collects votes needs only a quorum with its
+    // own, but on a loaded machine it may check all.
+    "signatures checked per batch": [quorum - 1, followers].map((votes) => nodes + followers + 2 * roundChecks(votes)),
   };
 }
 
@@ -27,8 +28,11 @@ test("a batch costs 4 and 7 nodes what the protocol predicts, with votes to all 
   for (const metric of Object.keys(predicted(4, false))) {
     t.is(rowsOf(rows, metric).length, 8);
     for (const { x, series, traits, value } of rowsOf(rows, metric)) {
-      const expected = predicted(Number(x), traits?.swept?.votesThroughLeader === "always")[metric];
-      t.true(Math.abs(value / expected - 1) < 0.2, `${metric}, ${x} nodes, ${series}: ${value}, not ${expected}`);
+      const [least, most] = predicted(Number(x), traits?.swept?.votesThroughLeader === "always")[metric];
+      t.true(
+        value > 0.8 * least && value < 1.2 * most,
+        `${metric}, ${x} nodes, ${series}: ${value}, not ${least} to ${most}`,
+      );
     }
   }
 });
