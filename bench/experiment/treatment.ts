@@ -27,7 +27,7 @@ export type ClusterSource<Cluster> = {
   /**
    * `kept`      serves several runs, if the machine has room for it; it is suspended between its turns
    * `one run`   is new for each run, as after a fault
-   * `external`  runs all the time, whoever has the turn; `start` only connects to it
+   * `external`  runs all the time, also during other turns; `start` only connects to it
    */
   readonly lifetime: "kept" | "one run" | "external";
 };

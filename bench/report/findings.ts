@@ -23,7 +23,7 @@ const driftMax = 0.15;
 const driftChanceMax = 0.05;
 const otherProgramsMax = 0.2;
 const namesMax = 6;
-/** A caption with more lines of limits would crowd out its picture. */
+/** A caption with more lines of limits would leave too little room for its picture. */
 const limitLinesMax = 3;
 
 /** The resource that limits a load; undefined if none is exhausted. */
