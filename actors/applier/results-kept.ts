@@ -16,11 +16,13 @@ import {
   headNumbers,
   headsOf,
   type Part,
+  type PartSize,
   partWidth,
   type ResultsMemory,
   reserve,
   spillOver,
 } from "./results-memory.ts";
+import { allowReuse } from "./spare-buffers.ts";
 
 /** A run of neighbouring results that the client gets, with the tag of each one's command. */
 export type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; readonly tags: number[] };
@@ -100,11 +102,8 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
     reserve(memory, last, room);
     return last;
   }
-  const part = createPart(
-    memory,
-    of,
-    Math.max(room, likelyBytes(request, last, after > 1 ? parts[after - 2] : undefined)),
-  );
+  const likely = likelySize(request, last, after > 1 ? parts[after - 2] : undefined);
+  const part = createPart(memory, of, room, likely);
   parts.splice(after, 0, part);
   return part;
 }
@@ -123,12 +122,12 @@ function isBelowWindow({ of }: Part, highest: number): boolean {
 }
 
 /** The expected size of a new part, since growing means copying. It takes two parts to tell: the last may be the rest of a full one. */
-function likelyBytes(request: RequestId, last: Part | undefined, before: Part | undefined): number {
-  if (last === undefined) return 0;
+function likelySize(request: RequestId, last?: Part, before?: Part): PartSize {
+  if (last === undefined) return { bytes: 0, count: 0 };
   const count = last.count + (before?.count ?? 0);
   const bytes = last.used + (before?.used ?? 0);
   const share = Math.min(1, (partWidth - (request % partWidth)) / count);
-  return Math.min(Math.ceil((bytes * share * 9) / 8), partBytesMax);
+  return { bytes: Math.min(Math.ceil((bytes * share * 9) / 8), partBytesMax), count: Math.round(count * share) };
 }
 
 function endResult(kept: ResultsKept, part: Part, request: RequestId, mark: number, end: number): void {
@@ -285,6 +284,7 @@ function queueAnswer(
 export function dropAnswers(kept: ResultsKept): void {
   for (const { start, end } of kept.answers) kept.memory.owed -= end - start;
   kept.answers = [];
+  if (kept.memory.owed === 0) allowReuse(kept.memory.spare);
 }
 
 /** The results of one message. */

@@ -2,6 +2,7 @@
  * Memory for the results that are kept for repeats, limited for all clients together. Older results go to a file. It
  * is never synced, since a start makes the results again from the checkpoint and the log.
  */
+import { addSpare, bufferOf, createSpareBuffers, type SpareBuffers } from "./spare-buffers.ts";
 
 /** Results of some neighbouring requests of one client, in the order in which they took effect. */
 export type Part = {
@@ -38,6 +39,7 @@ export type ResultsMemory = {
   bytes: number;
   /** The oldest first. */
   readonly inMemory: Set<Part>;
+  readonly spare: SpareBuffers;
   /** Offsets of free places in the file, by size, which is a power of two; `end` is the file's length. */
   readonly free: Map<number, number[]>;
   end: number;
@@ -64,6 +66,7 @@ export function createResultsMemory(file: SpillFile, bytesMax: number = resultsM
     bytesMax,
     bytes: 0,
     inMemory: new Set(),
+    spare: createSpareBuffers(bytesMax / 8),
     free: new Map(),
     end: 0,
     results: 0,
@@ -77,10 +80,13 @@ export function createResultsMemory(file: SpillFile, bytesMax: number = resultsM
 
 const firstHeads = 4;
 
-/** Creates a part in memory, with room for this many bytes of results. */
-export function createPart(memory: ResultsMemory, of: number, room: number): Part {
-  const heads = new Uint32Array(firstHeads * headNumbers);
-  const part: Part = { of, heads, count: 0, bytes: new Uint8Array(room), used: 0, at: undefined };
+/** A number of results, and their bytes together. */
+export type PartSize = { readonly count: number; readonly bytes: number };
+
+/** Creates a part in memory, with room for a result of `room` bytes, and for those that are likely to follow. */
+export function createPart(memory: ResultsMemory, of: number, room: number, likely: PartSize): Part {
+  const heads = new Uint32Array(Math.max(firstHeads, likely.count) * headNumbers);
+  const part: Part = { of, heads, count: 0, bytes: bufferOf(memory.spare, room, likely.bytes), used: 0, at: undefined };
   memory.inMemory.add(part);
   memory.bytes += sizeInMemory(part);
   return part;
@@ -107,18 +113,19 @@ export function replacePart(memory: ResultsMemory, old: Part, heads: Uint32Array
 
 /** Makes room for one more result of `room` bytes in a part that is in memory. */
 export function reserve(memory: ResultsMemory, part: Part, room: number): void {
-  const before = sizeInMemory(part);
   if (part.heads.length === part.count * headNumbers) {
     const heads = new Uint32Array(part.heads.length * 2);
     heads.set(part.heads);
+    memory.bytes += heads.byteLength - part.heads.byteLength;
     part.heads = heads;
   }
   if (part.bytes.length - part.used < room) {
-    const bytes = new Uint8Array(Math.max(part.bytes.length * 2, part.used + room));
+    const bytes = bufferOf(memory.spare, part.used + room, 2 * part.bytes.length);
     bytes.set(part.bytes.subarray(0, part.used));
+    memory.bytes += bytes.length - part.bytes.length;
+    addSpare(memory.spare, part.bytes);
     part.bytes = bytes;
   }
-  memory.bytes += sizeInMemory(part) - before;
 }
 
 /** Moves the oldest parts to the file until the rest is within the limit. */
@@ -134,6 +141,7 @@ export function spillOver(memory: ResultsMemory): void {
     memory.file.write(at + heads.byteLength, part.bytes.subarray(0, part.used));
     part.at = at;
     part.requestsInFile = new Uint8Array(part.count).map((_, row) => heads[row * headNumbers] ?? 0);
+    addSpare(memory.spare, part.bytes);
     part.heads = noHeads;
     part.bytes = noBytes;
   }
@@ -152,6 +160,7 @@ export function dropPart(memory: ResultsMemory, part: Part): void {
   if (part.at === undefined) {
     memory.bytes -= sizeInMemory(part);
     memory.inMemory.delete(part);
+    addSpare(memory.spare, part.bytes);
   } else {
     const size = roundedUp(sizeInFile(part));
     const free = memory.free.get(size) ?? [];

@@ -11,6 +11,7 @@ import { createResultsMemory, type ResultsMemory } from "../../actors/applier/re
 import { type Client, decodeSnapshot, freezeSnapshot } from "../../actors/applier/snapshot.ts";
 import { createRequestWindow, mark, requestWindowWidth, standingOf } from "../../consensus/request-window.ts";
 import { tagAt } from "../../wire/answer-trailer.ts";
+import { putResult, resultBytesOver } from "../../wire/results.ts";
 import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";
 import { fileInMemory, frozen } from "./echo-machine.ts";
@@ -139,4 +140,28 @@ test("a request beyond the window reuses the memory of the last result, unless a
   queueResultAgain(results, far(3) as RequestId, leafOf(far(3)));
   addResult(results, far(4) as RequestId, 0, 9 as LogIndex, new Uint8Array(100));
   t.true(third.length > 200 && again(results, far(4)).startsWith(third));
+});
+
+test("a flood reuses the memory of results that went to the file, but not while an answer refers to it", (t) => {
+  const one = { ...bench(), memory: createResultsMemory(fileInMemory(), 2 ** 21) };
+  const { results } = clientOf(one, 1);
+  const buffers = new Set<Uint8Array>();
+  for (let request = 1; request <= 256 * 100; request++) {
+    run(one, 1, request, 200);
+    buffers.add(results.parts.at(-1)?.bytes ?? new Uint8Array());
+  }
+  t.true(buffers.size < 60, `${buffers.size} buffers for 100 parts`);
+  t.true(one.memory.spare.bytes <= 2 ** 18);
+
+  const outcomeOf = (request: number): Uint8Array => new Uint8Array(200).fill(request % 251);
+  const expected: Uint8Array[] = [];
+  for (let request = 256 * 100 + 1; request <= 256 * 200; request++) {
+    addResult(results, request as RequestId, 0, 1 as LogIndex, outcomeOf(request));
+    const written = new Uint8Array(200 + resultBytesOver);
+    expected.push(written.subarray(0, putResult(written, 0, request as RequestId, 1 as LogIndex, outcomeOf(request))));
+  }
+  const runs = removeAnswers(results).flatMap((answer) => answer.runs);
+  t.true(
+    Buffer.concat(runs.map(({ chunk, start, end }) => chunk.subarray(start, end))).equals(Buffer.concat(expected)),
+  );
 });
