@@ -56,33 +56,39 @@ export function decodeCall(payload: Uint8Array | string): Call<Span> | undefined
 }
 
 const noExpectations: readonly ContractExpectation[] = [];
-/** The names in the last call. V8 has to hash a new string before it looks it up, and most calls repeat their names. */
-const last = { module: "", command: "" };
+/** Names in recent calls, by their length and ends. V8 has to hash a new string before it looks it up, and most calls repeat their names. */
+const recentNames = new Array<string>(64).fill("");
+const recentNameBytesMax = 256;
 
 function readCallItems(input: Input): Call<Span> | undefined {
   if (readHead(input, 4) !== callItems || readNat(input) !== callTag) return undefined;
-  last.module = readName(input, last.module);
-  last.command = readName(input, last.command);
+  const module = readName(input);
+  const command = readName(input);
   const args = new Array<Span>(readHead(input, 4));
   for (let i = 0; i < args.length; i++) args[i] = readSpan(input);
   const gasLimit = readNat(input);
   const length = readHead(input, 4);
   const expect = length === 0 ? noExpectations : readExpectations(input, length);
   if (typeof gasLimit !== "number") return undefined;
-  return { kind: "call", module: last.module, command: last.command, args, gasLimit, expect };
+  return { kind: "call", module, command, args, gasLimit, expect };
 }
 
-/** Returns `known` itself if it is this text in ASCII. */
-function readName(input: Input, known: string): string {
+function readName(input: Input): string {
   const start = input.at;
   const length = readHead(input, 3);
+  const { bytes, at } = input;
+  const place = (length + 5 * (bytes[at] ?? 0) + 11 * (bytes[at + length - 1] ?? 0)) & (recentNames.length - 1);
+  const known = recentNames[place] ?? "";
   let isKnown = length === known.length;
   for (let i = 0; isKnown && i < length; i++) {
-    const byte = input.bytes[input.at + i] ?? 0;
+    const byte = bytes[at + i] ?? 0;
     isKnown = byte < 0x80 && byte === known.charCodeAt(i);
   }
-  input.at = isKnown ? input.at + length : start;
-  return isKnown ? known : readText(input);
+  input.at = isKnown ? at + length : start;
+  if (isKnown) return known;
+  const name = readText(input);
+  if (length <= recentNameBytesMax) recentNames[place] = name;
+  return name;
 }
 
 function readSpan(input: Input): Span {

@@ -85,10 +85,24 @@ function sameBefore(a: string, b: string, length: number): number {
  */
 export function weight(value: Value, most: number = Number.POSITIVE_INFINITY): number {
   if (typeof value === "number") return 4;
+  if (typeof value === "string") return value.length > most ? value.length : 1 + utf8Size(value);
+  if (isShortRat(value)) return shortRatWeight;
   walk.steps = 0;
   walk.known = undefined;
   return weightOfPart(value, 1, most);
 }
+
+/** A fraction whose numbers both have at most 53 bits. */
+export function isShortRat(value: Value): value is Rat {
+  return (
+    typeof value === "object" &&
+    !Array.isArray(value) &&
+    typeof (value as Partial<Rat>).n === "number" &&
+    typeof (value as Rat).d === "number"
+  );
+}
+
+export const shortRatWeight = 9;
 
 /** `height` is the number of levels below the part. */
 type Weighed = { readonly weight: number; readonly height: number };

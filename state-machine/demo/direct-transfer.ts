@@ -5,17 +5,17 @@
  * Gain: without it, the demo's transfer takes 2.15 times as long. Test:
  * test/state-machine/demo/direct-transfer.test.ts
  */
+import { rangesOf } from "../../hopper/run/codec/byte-strings.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import type { Circumstances } from "../../hopper/run/execution.ts";
 import { execute, type Machine } from "../../hopper/run/machine.ts";
 import { rat } from "../../hopper/run/primitives/rational.ts";
 import type { Data, Rat } from "../../hopper/run/value.ts";
-import type { Sink } from "../canonical-bytes.ts";
 import { createLedgerBytes, heading, ledgerBytesMax, putAccounts } from "./ledger-bytes.ts";
 import { balanceBitsMax, nameCodePointsMax } from "./limits.ts";
 import { accountAt, createNamedAccounts, type NamedAccount } from "./named-accounts.ts";
 import type { DemoTables } from "./printed-ledger.ts";
-import { putBalance, putBytes, putDouble } from "./put-amount.ts";
+import { type Padded, paddedOf, putBalance, putBytes, putDouble } from "./put-amount.ts";
 import { createTransferParts, readTransfer } from "./read-transfer.ts";
 import { transferred } from "./texts.ts";
 
@@ -33,7 +33,7 @@ const [beforeAmount, beforeFrom, beforeTo, beforeOld, beforeNew] = transferred(
   `${heading}|`,
 )
   .split(/1\.0|\|/)
-  .map(bytesOfText) as [Uint8Array, Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  .map((text) => paddedOf(bytesOfText(text))) as [Padded, Padded, Padded, Padded, Padded];
 
 /** The flag for success and the text's length, of up to three bytes for a text below 2 MiB, are written last. */
 const headBytes = 4;
@@ -44,7 +44,8 @@ export function createDirectTransfer(machine: Machine, hash: string, tables: Dem
   const accounts = createNamedAccounts(tables.balances);
   const ledger = createLedgerBytes(tables);
   const parts = createTransferParts();
-  const sink: Sink = { bytes: new Uint8Array(outcomeBytesMax), length: 0 };
+  const sink = paddedOf(new Uint8Array(), outcomeBytesMax);
+  const range = rangesOf(sink.bytes);
 
   return (payload) => {
     if (!readTransfer(payload, parts)) return undefined;
@@ -66,7 +67,7 @@ export function createDirectTransfer(machine: Machine, hash: string, tables: Dem
     );
     // A refused transfer has changed nothing: front.ts runs it again, and says why.
     if ((value as Data | undefined)?.[0] !== 0) return undefined;
-    putConstant(sink, beforeNew);
+    putBytes(sink, beforeNew);
     putAccounts(ledger, sink, from, to);
     const start = putHead(sink);
     // A transfer changes both balances, or none.
@@ -77,28 +78,22 @@ export function createDirectTransfer(machine: Machine, hash: string, tables: Dem
       putChange(sink, to, toBefore);
       if (!isInOrder) putChange(sink, from, fromBefore);
     }
-    return sink.bytes.subarray(start, sink.length);
+    return range(start, sink.length);
   };
 }
 
-function putTransfer(sink: Sink, from: NamedAccount, to: NamedAccount, amount: Rat): void {
-  putConstant(sink, beforeAmount);
+function putTransfer(sink: Padded, from: NamedAccount, to: NamedAccount, amount: Rat): void {
+  putBytes(sink, beforeAmount);
   putDouble(sink, amount);
-  putBytes(sink, beforeFrom, beforeFrom.length);
-  putBytes(sink, from.bytes, from.bytes.length);
-  putBytes(sink, beforeTo, beforeTo.length);
-  putBytes(sink, to.bytes, to.bytes.length);
-  putConstant(sink, beforeOld);
-}
-
-/** Copies a long constant. */
-function putConstant(sink: Sink, constant: Uint8Array): void {
-  sink.bytes.set(constant, sink.length);
-  sink.length += constant.length;
+  putBytes(sink, beforeFrom);
+  putBytes(sink, from.ascii);
+  putBytes(sink, beforeTo);
+  putBytes(sink, to.ascii);
+  putBytes(sink, beforeOld);
 }
 
 /** Writes the flag for success and the text's length in front of the text, and returns where they start. */
-function putHead({ bytes, length }: Sink): number {
+function putHead({ bytes, length }: Padded): number {
   const size = length - headBytes;
   // The text has more than 127 bytes, so its length takes two bytes or three.
   const start = size < 0x4000 ? 1 : 0;
@@ -109,9 +104,9 @@ function putHead({ bytes, length }: Sink): number {
   return start;
 }
 
-function putChange(sink: Sink, { bytes, row }: NamedAccount, before: Rat): void {
-  sink.bytes[sink.length++] = bytes.length;
-  putBytes(sink, bytes, bytes.length);
+function putChange(sink: Padded, { ascii, row }: NamedAccount, before: Rat): void {
+  sink.bytes[sink.length++] = ascii.length;
+  putBytes(sink, ascii);
   sink.bytes[sink.length++] = 1;
   putBalance(sink, before);
   sink.bytes[sink.length++] = 1;

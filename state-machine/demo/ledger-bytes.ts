@@ -3,15 +3,15 @@
 import { encodeUtf8 } from "../../hopper/run/codec/utf8.ts";
 import type { Row } from "../../hopper/run/tables/row.ts";
 import type { List, Rat, Value } from "../../hopper/run/value.ts";
-import type { Sink } from "../canonical-bytes.ts";
 import { nameCodePointsMax, wholeLedgerAccountsMax } from "./limits.ts";
 import type { NamedAccount } from "./named-accounts.ts";
 import type { DemoTables } from "./printed-ledger.ts";
-import { putAscii, putBytes, putDouble } from "./put-amount.ts";
+import { type Padded, paddedOf, putAscii, putBytes, putDouble } from "./put-amount.ts";
 import { ledgerText } from "./texts.ts";
 
 /** The line of an account in a small ledger, as bytes; printed again when the balance has changed. */
-type Line = Sink & {
+type Line = {
+  readonly text: Padded;
   readonly row: Row;
   /** Length of the name, the colon and the blank. */
   readonly headBytes: number;
@@ -44,7 +44,7 @@ const lineBytesMax: number = 4 * nameCodePointsMax + 2 + doubleBytesMax + 1;
 export const ledgerBytesMax: number = heading.length + (wholeLedgerAccountsMax + 1) * lineBytesMax;
 
 /** Writes the accounts printed for a transfer between two of them. The sink has room for `ledgerBytesMax`. */
-export function putAccounts(ledger: LedgerBytes, sink: Sink, from: NamedAccount, to: NamedAccount): void {
+export function putAccounts(ledger: LedgerBytes, sink: Padded, from: NamedAccount, to: NamedAccount): void {
   if (ledger.count?.isOpen !== true) ledger.count = ledger.tables.count.row(0);
   const total = (ledger.count?.value ?? 0) as number;
   if (total <= wholeLedgerAccountsMax) {
@@ -61,39 +61,44 @@ export function putAccounts(ledger: LedgerBytes, sink: Sink, from: NamedAccount,
 function linesOf(ledger: LedgerBytes): readonly Line[] {
   if (ledger.names?.isOpen !== true) ledger.names = ledger.tables.firstNames.row(0);
   const names = ledger.names?.value;
-  if (names === ledger.linesOf && ledger.lines.every(({ row }) => row.isOpen)) return ledger.lines;
+  if (names === ledger.linesOf && ledger.lines.every(isOpen)) return ledger.lines;
   ledger.linesOf = names;
   ledger.lines = ((names as List).items as readonly string[]).flatMap((name) => {
     const row = ledger.tables.balances.row(name);
     const head = encodeUtf8(`${name}: `);
-    const bytes = new Uint8Array(lineBytesMax);
-    bytes.set(head);
-    return row === undefined ? [] : { bytes, length: 0, row, headBytes: head.length, balance: undefined };
+    return row === undefined
+      ? []
+      : { text: paddedOf(head, lineBytesMax), row, headBytes: head.length, balance: undefined };
   });
   return ledger.lines;
 }
 
-const lineFeed = 0x0a;
-
-function putLine(sink: Sink, line: Line): void {
-  const { value } = line.row;
-  if (value !== line.balance) {
-    line.balance = value;
-    line.length = line.headBytes;
-    putDouble(line, value as Rat);
-    line.bytes[line.length++] = lineFeed;
-  }
-  putBytes(sink, line.bytes, line.length);
+function isOpen({ row }: Line): boolean {
+  return row.isOpen;
 }
 
-function putAccount(sink: Sink, { bytes, row }: NamedAccount): void {
-  putBytes(sink, bytes, bytes.length);
+const lineFeed = 0x0a;
+
+function putLine(sink: Padded, line: Line): void {
+  const { value } = line.row;
+  const { text } = line;
+  if (value !== line.balance) {
+    line.balance = value;
+    text.length = line.headBytes;
+    putDouble(text, value as Rat);
+    text.bytes[text.length++] = lineFeed;
+  }
+  putBytes(sink, text);
+}
+
+function putAccount(sink: Padded, { ascii, row }: NamedAccount): void {
+  putBytes(sink, ascii);
   putAscii(sink, ": ");
   putDouble(sink, row.value as Rat);
   sink.bytes[sink.length++] = lineFeed;
 }
 
-function putLeftOut(ledger: LedgerBytes, sink: Sink, count: number): void {
+function putLeftOut(ledger: LedgerBytes, sink: Padded, count: number): void {
   if (count !== ledger.leftOutCount) {
     ledger.leftOutCount = count;
     ledger.leftOut = ledgerText([], count).slice(heading.length);

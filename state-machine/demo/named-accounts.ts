@@ -2,11 +2,12 @@
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import type { Row } from "../../hopper/run/tables/row.ts";
 import type { Table } from "../../hopper/run/tables/table.ts";
+import { type Padded, paddedOf } from "./put-amount.ts";
 
 export type NamedAccount = {
   readonly name: string;
   /** The name in ASCII. */
-  readonly bytes: Uint8Array;
+  readonly ascii: Padded;
   /** The account's balance; accounts are never removed. */
   readonly row: Row;
 };
@@ -37,13 +38,14 @@ export function accountAt(
   const name = textOfBytes(bytes);
   const row = balances.row(name);
   if (row === undefined) return undefined;
-  const found = { name, bytes, row };
+  const found = { name, ascii: paddedOf(bytes), row };
   places[place] = found;
   return found;
 }
 
-function isNamed({ bytes }: NamedAccount, payload: Uint8Array, start: number, end: number): boolean {
-  if (bytes.length !== end - start) return false;
-  for (let i = 0; i < bytes.length; i++) if (bytes[i] !== payload[start + i]) return false;
+function isNamed({ ascii }: NamedAccount, payload: Uint8Array, start: number, end: number): boolean {
+  const { bytes, length } = ascii;
+  if (length !== end - start) return false;
+  for (let i = 0; i < length; i++) if (bytes[i] !== payload[start + i]) return false;
   return true;
 }

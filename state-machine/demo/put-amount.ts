@@ -1,4 +1,5 @@
 /** Writes amounts into outcomes as show-double.ts and printed-ledger.ts print them, mostly without making a text. */
+import { newCopy } from "../../hopper/run/codec/byte-strings.ts";
 import { putDigits } from "../../hopper/run/print/put-digits.ts";
 import type { Rat } from "../../hopper/run/value.ts";
 import { putText, type Sink } from "../canonical-bytes.ts";
@@ -23,12 +24,21 @@ export function putAscii(sink: Sink, text: string): void {
   sink.length = at;
 }
 
-/** Writes the first `length` bytes. For so few, a loop is faster than a call of the platform. */
-export function putBytes(sink: Sink, from: Uint8Array, length: number): void {
-  const { bytes } = sink;
-  let at = sink.length;
-  for (let i = 0; i < length; i++) bytes[at++] = from[i] ?? 0;
-  sink.length = at;
+/** Bytes that are copied four at a time, so up to three more follow the first `length`. */
+export type Padded = Sink & { readonly view: DataView };
+
+/** `room` is the most that its length will be. */
+export function paddedOf(text: Uint8Array, room: number = text.length): Padded {
+  const { bytes, view } = newCopy(room + 3);
+  bytes.set(text);
+  return { bytes, view, length: text.length };
+}
+
+/** For so few bytes, a loop is faster than a call of the platform. The sink has room for them. */
+export function putBytes(sink: Padded, { view, length }: Padded): void {
+  const at = sink.length;
+  for (let i = 0; i < length; i += 4) sink.view.setInt32(at + i, view.getInt32(i, true), true);
+  sink.length = at + length;
 }
 
 /** Writes what `showDouble` returns. The sink has room for it. */

@@ -2,6 +2,7 @@
 
 import { type CostTable, limits } from "../../ir/cost-table.ts";
 import { isAscii, utf8Size } from "../codec/utf8.ts";
+import { isShortRat, shortRatWeight } from "../compare.ts";
 import type { Execution } from "../execution.ts";
 import { fault } from "../fault.ts";
 import { gasOfParts } from "../parts-gas.ts";
@@ -44,17 +45,24 @@ function ratSurcharge(execution: Execution, operation: RatOperation, a: Rat, b: 
 
 export function onRats(operation: RatOperation, of: (a: Rat, b: Rat) => Value): Primitive {
   return (execution, a, b) => {
-    execution.spend(rational.gasOfRat(execution.costs, a as Rat, b as Rat));
-    if (execution.ground.rules.number >= 3) execution.spend(ratSurcharge(execution, operation, a as Rat, b as Rat));
+    spendRats(execution, operation, a as Rat, b as Rat);
     return of(a as Rat, b as Rat);
   };
 }
 
+function spendRats(execution: Execution, operation: RatOperation, a: Rat, b: Rat): void {
+  execution.spend(rational.gasOfRat(execution.costs, a, b));
+  if (execution.ground.rules.number >= 3) execution.spend(ratSurcharge(execution, operation, a, b));
+}
+
 export function onRat(of: (a: Rat) => Value): Primitive {
-  return (execution, a) => {
-    execution.spend(rational.gasOfRat(execution.costs, a as Rat, a as Rat));
-    return of(a as Rat);
-  };
+  return (execution, a) => of(paidRat(execution, a));
+}
+
+/** Charges for an operation on one fraction, and returns it. */
+export function paidRat(execution: Execution, a: Value): Rat {
+  execution.spend(rational.gasOfRat(execution.costs, a as Rat, a as Rat));
+  return a as Rat;
 }
 
 export function spendText(execution: Execution, length: number): void {
@@ -71,6 +79,12 @@ export function spendLetters(execution: Execution, text: string): boolean {
 
 export function spendEqual(execution: Execution, a: Value, b: Value): void {
   const { compare, compareBytesPerGas } = execution.costs;
+  if (isShortRat(a) && isShortRat(b)) {
+    execution.spend(compare + Math.ceil(shortRatWeight / compareBytesPerGas));
+    // Their three parts are free.
+    execution.visit(shortRatWeight);
+    return;
+  }
   const first = execution.weigh(a, compareBytesPerGas);
   const most = a === b ? first : Math.max(first, execution.weigh(b, compareBytesPerGas));
   execution.spend(compare + Math.ceil(most / compareBytesPerGas));
@@ -137,6 +151,16 @@ export function intSubtract(execution: Execution, a: Value, b: Value): Value {
 export function natSubtract(execution: Execution, a: Value, b: Value): Value {
   execution.spend(add(execution.costs, a as Int, b as Int));
   return natural(integer.subtract(a as Int, b as Int));
+}
+
+export function ratAdd(execution: Execution, a: Value, b: Value): Value {
+  spendRats(execution, "add", a as Rat, b as Rat);
+  return rational.addRat(a as Rat, b as Rat);
+}
+
+export function ratSubtract(execution: Execution, a: Value, b: Value): Value {
+  spendRats(execution, "add", a as Rat, b as Rat);
+  return rational.addRat(a as Rat, rational.negateRat(b as Rat));
 }
 
 export function intCompare(execution: Execution, a: Value, b: Value): number {

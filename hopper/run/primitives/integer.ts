@@ -183,8 +183,10 @@ function trialSteps(x: number, y: number): readonly [a: number, b: number, c: nu
   return [a, b, c, d];
 }
 
-/** JavaScript compares numbers with bigints by value. */
+/** A bigint lies beyond all numbers, so its sign decides. JavaScript's own comparison of the two kinds is slow. */
 export function compareInt(a: Int, b: Int): number {
+  if (typeof a === "number") return typeof b === "number" ? (a < b ? -1 : a > b ? 1 : 0) : b < 0n ? 1 : -1;
+  if (typeof b === "number") return a < 0n ? -1 : 1;
   return a < b ? -1 : a > b ? 1 : 0;
 }
 

@@ -154,8 +154,8 @@ export class Journal {
       else if (row.weight !== weightBefore) row.table.reweigh(row);
     }
     // A page finds the row that was added last at once.
-    for (const row of this.#empty.reverse()) if (row.value === undefined) row.table.remove(row);
-    if (this.#empty.length > 0) this.#empty = [];
+    for (let row = this.#empty.pop(); row !== undefined; row = this.#empty.pop())
+      if (row.value === undefined) row.table.remove(row);
     this.#touched = noneTouched;
     this.#command = ++commands;
     this.#usedRows = 0;
