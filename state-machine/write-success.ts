@@ -5,6 +5,7 @@
  * Gain: without it, a transfer takes 1.43 times as long. Test: test/state-machine/write-success.test.ts
  */
 import type { IrCommand, IrEvent, IrTable } from "../hopper/ir/ir.ts";
+import { rangesOf } from "../hopper/run/codec/byte-strings.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import {
@@ -38,6 +39,8 @@ const headBytes = 3;
 const [forWord, gasWord] = [wordsOf(" for "), wordsOf(" gas")];
 const [markOpen, keyClose] = [wordsOf("spent["), wordsOf("]")];
 
+const outputRange = rangesOf(outputBuffer);
+
 /** The outcome's bytes, valid until the next call; undefined if it has to be written from its texts. */
 export function writeSuccess(machine: Machine, success: Success): Uint8Array | undefined {
   const { value, gasUsed, events, changes, mark } = success;
@@ -60,7 +63,7 @@ export function writeSuccess(machine: Machine, success: Success): Uint8Array | u
   if (at >= full) return undefined;
   starts[rows] = at;
   sortRows(rows);
-  return outputBuffer.subarray(start, at);
+  return outputRange(start, at);
 }
 
 /** Writes a count that ends at `end`, and returns where it starts. */
@@ -74,17 +77,18 @@ function putCountBefore(end: number, count: number): number {
   return end - 2;
 }
 
-/** Puts the count in front of a text that was written from `at + 1` to `end`, and returns the text's new end. */
-function counted(at: number, end: number): number {
+/** Puts the count in front of a text that was written from `at + room` to `end`, and returns the text's new end. */
+function counted(at: number, end: number, room = 1): number {
   if (end + 1 >= full) return full;
-  const length = end - at - 1;
-  if (length < 0x80) {
-    outputBuffer[at] = length;
-    return end;
-  }
-  outputBuffer.copyWithin(at + 2, at + 1, end);
-  putCountBefore(at + 2, length);
-  return end + 1;
+  const length = end - at - room;
+  const needed = countBytes(length);
+  if (needed !== room) outputBuffer.copyWithin(at + needed, at + room, end);
+  putCountBefore(at + needed, length);
+  return at + needed + length;
+}
+
+function countBytes(count: number): number {
+  return count < 0x80 ? 1 : 2;
 }
 
 const resultWriters = new WeakMap<IrCommand, Writer>();
@@ -132,7 +136,8 @@ function putEvent(event: Emitted, at: number): number {
   return putWords(close, end);
 }
 
-type RowLayout = { readonly open: Words; readonly putKey: Writer; readonly put: Writer };
+/** `keyRoom` is the number of bytes that the last key's count took. Most keys of a table take the same, and then need not be moved. */
+type RowLayout = { readonly open: Words; readonly putKey: Writer; readonly put: Writer; keyRoom: number };
 
 const rowLayouts = new WeakMap<IrTable, RowLayout>();
 
@@ -141,19 +146,21 @@ function layoutOfRows(machine: Machine, table: Change["table"]): RowLayout {
   const known = rowLayouts.get(shape);
   if (known !== undefined) return known;
   const open = wordsOf(`${nameOfTable(machine, table)}[`);
-  const layout = { open, putKey: keyWriterOf(shape.key, shapes), put: writerOf(shape.value, shapes) };
+  const layout = { open, putKey: keyWriterOf(shape.key, shapes), put: writerOf(shape.value, shapes), keyRoom: 1 };
   rowLayouts.set(shape, layout);
   return layout;
 }
 
 function putChange(machine: Machine, { table, key, before, after }: Change, most: number, at: number): number {
   if (at >= full) return full;
-  const { open, putKey, put } = layoutOfRows(machine, table);
-  const keyStart = putWords(open, at + 1);
+  const layout = layoutOfRows(machine, table);
+  const { open, putKey, put, keyRoom } = layout;
+  const keyStart = putWords(open, at + keyRoom);
   const keyEnd = putKey(key, keyStart);
   // The limit counts the parentheses of a tuple.
   if (keyEnd - keyStart > most - 2) return full;
-  const beforeStart = counted(at, putWords(keyClose, keyEnd));
+  const beforeStart = counted(at, putWords(keyClose, keyEnd), keyRoom);
+  layout.keyRoom = countBytes(keyEnd - at - keyRoom + keyClose.length);
   const afterStart = putSide(put, before, most, beforeStart);
   const end = putSide(put, after, most, afterStart);
   // Rules differ on a row whose texts are equal.

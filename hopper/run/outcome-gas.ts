@@ -3,8 +3,10 @@
  * large values before, which bounds these walks.
  */
 import { limits, outcomeCharges } from "../ir/cost-table.ts";
-import type { IrCommand, NamedShape, Shape } from "../ir/ir.ts";
+import type { IrCommand, IrEvent, IrTable, NamedShape, Shape } from "../ir/ir.ts";
 import { hasDeepKey } from "./codec/deep-keys.ts";
+import { type OfShape, perShape } from "./codec/per-shape.ts";
+import { type Part, recordOf, straightFunction } from "./codec/straight.ts";
 import type { Execution } from "./execution.ts";
 import { limbs } from "./primitives/integer.ts";
 import { isUsual } from "./print/show.ts";
@@ -37,23 +39,75 @@ export function spendOutcome(execution: Execution, command: IrCommand, shapes: S
     const { ir } = module;
     const declared = ir.events[event];
     if (declared === undefined) throw new Error("assert: a module has the events that it tells");
+    const counters = countersOf(declared, ir.shapes);
     letters += ir.path.length + declared.name.length;
     let at = 0;
-    for (const { name, shape } of declared.fields)
-      letters += name.length + lettersOf(fields[at++] ?? 0, shape, ir.shapes);
+    for (const { name } of declared.fields) letters += name.length + (counters[at] as Counter)(fields[at++] ?? 0);
   }
   for (const { table, key, before, row } of execution.journal.writes) {
-    const { shape } = table;
-    letters += shape.name.length + lettersOf(key, shape.key, table.shapes);
-    if (before !== undefined) letters += lettersOf(before, shape.value, table.shapes);
-    if (row.value !== undefined) letters += lettersOf(row.value, shape.value, table.shapes);
+    const counters = countersOf(table.shape, table.shapes);
+    const ofValue = counters[1] as Counter;
+    letters += table.shape.name.length + (counters[0] as Counter)(key);
+    if (before !== undefined) letters += ofValue(before);
+    if (row.value !== undefined) letters += ofValue(row.value);
   }
   const used = Math.min(execution.circumstances.gasLimit, limits.gas) - execution.gasLeft;
   const gas = Math.ceil(letters / shownLettersPerGas) - freeOutcomeGas - Math.floor(used / usedGasPerFree);
   if (gas > 0) execution.spend(gas);
 }
 
-function lettersOf(value: Value, shape: Shape, shapes: Shapes): number {
+/** Returns `lettersOf` a value of one shape. */
+type Counter = (value: Value) => number;
+
+const knownCounters = new WeakMap<IrEvent | IrTable, readonly Counter[]>();
+
+/** For the fields of an event, or for the key and the value of a table. */
+function countersOf(declared: IrEvent | IrTable, shapes: Shapes): readonly Counter[] {
+  const known = knownCounters.get(declared);
+  if (known !== undefined) return known;
+  const parts = "fields" in declared ? declared.fields.map(({ shape }) => shape) : [declared.key, declared.value];
+  const counters = parts.map((shape) => counterOf(shape, shapes));
+  knownCounters.set(declared, counters);
+  return counters;
+}
+
+/** A small record needs no walk: its names are counted once for its shape, and generated code adds the parts whose length varies. */
+export const counterOf: OfShape<Counter> = perShape((shape, shapes) => {
+  const record = recordOf(shape, shapes);
+  if (record === undefined) return partCounter(shape, shapes);
+  const varying: Part[] = [];
+  const constant = constantLetters(record, shapes, varying);
+  const sum = [constant, ...varying.map(({ value }, i) => `k${i}(${value})`)].join(" + ");
+  const counters = varying.map((part) => partCounter(part.shape, shapes));
+  return straightFunction<Counter>([`return ${sum};`], counters) ?? partCounter(shape, shapes);
+});
+
+/** Adds the parts that it does not count to `varying`. */
+function constantLetters(part: Part, shapes: Shapes, varying: Part[]): number {
+  const { shape, fields } = part;
+  if (fields === undefined) {
+    varying.push(part);
+    return 0;
+  }
+  const made = shape.of === "named" ? shapes[shape.index]?.constructors[0] : undefined;
+  const own = perPart + (made === undefined ? 0 : lettersOfNames(made));
+  return fields.reduce((sum, field) => sum + constantLetters(field, shapes, varying), own);
+}
+
+function partCounter(shape: Shape, shapes: Shapes): Counter {
+  if (shape.of === "Text") return lettersOfText as Counter;
+  if (shape.of === "Principal") return lettersOfPrincipal as Counter;
+  if (shape.of === "Int" || shape.of === "Nat") return lettersOfInt as Counter;
+  return (value) => lettersOf(value, shape, shapes);
+}
+
+function lettersOfNames({ name, labels }: NamedShape["constructors"][number]): number {
+  let sum = name.length;
+  for (const label of labels) sum += label === null ? 0 : label.length;
+  return sum;
+}
+
+export function lettersOf(value: Value, shape: Shape, shapes: Shapes): number {
   if (typeof value === "number" || typeof value === "boolean") return perPart;
   if (typeof value === "string") return lettersOfText(value);
   if (typeof value === "bigint") return lettersOfInt(value);
@@ -63,9 +117,7 @@ function lettersOf(value: Value, shape: Shape, shapes: Shapes): number {
     case "named": {
       const made = shapes[shape.index]?.constructors[(value as Data)[0]];
       if (made === undefined) throw new Error("assert: a value has the constructors of its shape");
-      let sum = made.name.length + lettersOfFields(value as Data, made.fields, shapes);
-      for (const label of made.labels) sum += label === null ? 0 : label.length;
-      return sum;
+      return lettersOfNames(made) + lettersOfFields(value as Data, made.fields, shapes);
     }
     case "tuple":
       return lettersOfFields(value as Data, shape.items, shapes);

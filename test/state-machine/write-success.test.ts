@@ -121,3 +121,39 @@ test("all uses of a type share one function, so a wide event costs no more memor
   const [one, other] = [1, 2].map(() => writerOf({ of: "named", index: 0 }, namedShapes));
   t.is(one, other);
 });
+
+const key = (byte) => [0, { bytes: String.fromCharCode(byte).repeat(32) }];
+const owned = (name, fields) => ({
+  name,
+  amount: null,
+  constructors: [{ name, fields, labels: fields.map(() => null) }],
+});
+
+test("records that an outcome repeats have the same text each time, also in the next outcome", async (t) => {
+  const shapes = [owned("Account", [{ of: "Principal" }, text])];
+  const account = { of: "named", index: 0 };
+  const accounts = ["a", "b", "é\n", "n".repeat(150), "n".repeat(300)].map((name, i) => [0, key(i), name]);
+  const some = fc.array(fc.constantFrom(...accounts), { maxLength: 4 });
+  const table = { name: "t", key: { of: "tuple", items: [account, { of: "Nat" }] }, value: account };
+  await fc.assert(
+    fc.property(some, some, (fields, keys) => {
+      const rows = keys.map((one, i) => [[0, one, i], undefined, fields[i] ?? one]);
+      t.true(isWrittenAlike({ shapes, events: [fields.map((one) => [account, one])], tables: [{ ...table, rows }] }));
+    }),
+    seededRuns(200),
+  );
+});
+
+test("long names of records inside each other do not leave the output buffer", (t) => {
+  const levels = 25;
+  const shapes = Array.from({ length: levels }, (_, level) => {
+    const inner = level === 0 ? { of: "Nat" } : { of: "named", index: level - 1 };
+    return owned("N".repeat(1000), [inner, { of: "Principal" }]);
+  });
+  const value = shapes.reduce((inner) => [0, inner, key(1)], 1);
+  const fields = [
+    [text, "x".repeat(16_000)],
+    [{ of: "named", index: levels - 1 }, value],
+  ];
+  t.false(isWrittenAlike({ shapes, events: [fields] }));
+});

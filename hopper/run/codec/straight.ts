@@ -1,6 +1,7 @@
 /**
  * Generates encoders and weighers for values with few parts, such as keys of tables and coins: straight-line JavaScript, twice as fast as
- * a function for each part. All names are generated, and of a shape the code contains only numbers.
+ * a function for each part. Printing and its gas generate theirs with `recordOf`. All names are generated, and of a shape the code
+ * contains only numbers.
  *
  *   v            the value                        p0 p1 ...   its parts, and theirs
  *   w            the functions that encode or weigh a part without parts of its own
@@ -11,6 +12,7 @@ import { limits } from "../../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../ir/ir.ts";
 import { functionOfText } from "../compiler/function-of-text.ts";
 import type { Value } from "../value.ts";
+import { hasFewParts } from "./few-parts.ts";
 
 /** A part without parts of its own, and its name in the code. */
 type Leaf = { readonly of: LeafKind; readonly name: string };
@@ -249,9 +251,29 @@ function weighed(steps: Walk["steps"]): { readonly sum: string; readonly check: 
   return { sum: [String(known), ...sizes].join(" + "), check };
 }
 
+/** A part of a record in generated code: the expression for its value, and its own parts if every value of its shape has the same. */
+export type Part = { readonly shape: Shape; readonly value: string; readonly fields: readonly Part[] | undefined };
+
+/** The parts of the value `v`; undefined unless the shape is a record with few parts, and more code may be generated. */
+export function recordOf(shape: Shape, shapes: readonly NamedShape[]): Part | undefined {
+  const isRecord = generationsLeft > 0 && fieldsOf(shape, shapes) !== undefined && hasFewParts(shape, shapes);
+  return isRecord ? partOf(shape, shapes, "v") : undefined;
+}
+
+function partOf(shape: Shape, shapes: readonly NamedShape[], value: string): Part {
+  const fields = fieldsOf(shape, shapes)?.map((field, i) => partOf(field, shapes, `${value}[${i + 1}]`));
+  return { shape, value, fields };
+}
+
+/** A function of `v` and the number `at`, whose code may use the items of `constants` as `k0`, `k1` and so on. */
+export function straightFunction<F>(lines: readonly string[], constants: readonly unknown[]): F | undefined {
+  const names = constants.map((_, i) => `const k${i} = w[${i}];`).join("\n");
+  return functionOf({ lines: [...lines], steps: [] }, "", constants, names, "at");
+}
+
 /** `kept` are variables that live as long as the function. */
-function functionOf<F>({ lines }: Walk, body: string, parts: unknown, kept = ""): F | undefined {
+function functionOf<F>({ lines }: Walk, body: string, parts: unknown, kept = "", second = "most"): F | undefined {
   generationsLeft--;
-  const text = `"use strict";\n${kept}\nreturn (v, most) => {\n${lines.join("\n")}\n${body}\n};`;
+  const text = `"use strict";\n${kept}\nreturn (v, ${second}) => {\n${lines.join("\n")}\n${body}\n};`;
   return functionOfText<(w: unknown) => F>(["w"], text)?.(parts);
 }

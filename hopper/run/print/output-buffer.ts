@@ -13,7 +13,8 @@ export const full: number = 16 * 1024;
 
 /** Valid until it is written again. The bytes from `full` on are room for moving others. */
 export const outputBuffer: Uint8Array = new Uint8Array(2 * full);
-const view = viewOf(outputBuffer);
+export const outputView: DataView = viewOf(outputBuffer);
+const view = outputView;
 
 /** A constant text, eight bytes to a double. No eight bytes of UTF-8 are a NaN, whose bits a platform may change. */
 export type Words = { readonly length: number; readonly words: readonly number[] };
@@ -82,17 +83,22 @@ export function putKeyHex(bytes: string, at: number): number {
   if (at + keyDigits >= full) return full;
   const recent = recentKey(bytes);
   const start = recent.place * keyDigits;
-  if (recent.hasDigits) copyDigits(digits, start, view, at);
+  if (recent.hasDigits) copyText(digits, start, view, at, keyDigits);
   else {
     putHex(bytes, at);
-    copyDigits(view, at, digits, start);
+    copyText(view, at, digits, start, keyDigits);
     recent.hasDigits = true;
   }
   return at + keyDigits;
 }
 
-function copyDigits(source: DataView, from: number, target: DataView, to: number): void {
-  for (let i = 0; i < keyDigits; i += 8) target.setFloat64(to + i, source.getFloat64(from + i, true), true);
+export const wordBytes = 8;
+
+/** Copies UTF-8 of at least `wordBytes` as doubles, like `Words`. It reads and writes nothing else. */
+export function copyText(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  const last = length - wordBytes;
+  for (let i = 0; i < last; i += wordBytes) target.setFloat64(to + i, source.getFloat64(from + i, true), true);
+  target.setFloat64(to + last, source.getFloat64(from + last, true), true);
 }
 
 /** The sign and the digits of 2^53. */

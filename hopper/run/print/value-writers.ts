@@ -5,9 +5,11 @@
 import type { NamedShape, Shape } from "../../ir/ir.ts";
 import { hasFewParts } from "../codec/few-parts.ts";
 import { type OfShape, perShape } from "../codec/per-shape.ts";
+import { type Part as RecordPart, recordOf, straightFunction } from "../codec/straight.ts";
 import { type Bytes, type Data, principal, type Value } from "../value.ts";
 import {
   full,
+  outputView,
   putHex,
   putInteger,
   putKeyHex,
@@ -17,20 +19,81 @@ import {
   type Words,
   wordsOf,
 } from "./output-buffer.ts";
+import { repeatingWriter } from "./repeating-writer.ts";
 import { type Frame, frameOf, leadOf, showKeyUpTo, showUpTo, tupleFrame } from "./show.ts";
 
 /** Writes the whole text of a value at an offset of the output buffer, and returns its end or `full`. */
 export type Writer = (value: Value, at: number) => number;
 
 export function writerOf(shape: Shape, shapes: readonly NamedShape[]): Writer {
-  return hasFewParts(shape, shapes) ? smallWriter(shape, shapes) : generalWriter(shape, shapes, showUpTo);
+  return hasFewParts(shape, shapes) ? recordWriter(shape, shapes) : generalWriter(shape, shapes, showUpTo);
 }
 
 /** The same for a table's key, as in `showKeyUpTo`. */
 export function keyWriterOf(shape: Shape, shapes: readonly NamedShape[]): Writer {
   if (!hasFewParts(shape, shapes)) return generalWriter(shape, shapes, showKeyUpTo);
-  if (shape.of !== "tuple") return smallWriter(shape, shapes);
-  return fieldsWriter({ open: "", labels: [], close: "" }, shape.items, shapes);
+  if (shape.of !== "tuple") return recordWriter(shape, shapes);
+  const frame = { open: "", labels: [], close: "" };
+  return straightWriter(shape, shapes, frame) ?? fieldsWriter(frame, shape.items, shapes);
+}
+
+const recordWriter: OfShape<Writer> = perShape((shape, shapes) => {
+  const put = straightWriter(shape, shapes) ?? smallWriter(shape, shapes);
+  return namesSomebody(shape, shapes) ? repeatingWriter(put) : put;
+});
+
+/** True for a record with a principal among its fields, such as a unit or an account. */
+function namesSomebody(shape: Shape, shapes: readonly NamedShape[]): boolean {
+  const made = shape.of === "named" ? shapes[shape.index]?.constructors[0] : undefined;
+  return made?.fields.some(({ of }) => of === "Principal") ?? false;
+}
+
+/** A constant text, or a part whose text varies. */
+type Piece = string | RecordPart;
+
+/**
+ * Generates a writer that stores the constant texts of a record as numbers, and calls `smallWriter` only for the parts between them.
+ * `frame` replaces the record's own.
+ */
+function straightWriter(shape: Shape, shapes: readonly NamedShape[], frame?: Frame): Writer | undefined {
+  const record = recordOf(shape, shapes);
+  if (record === undefined) return undefined;
+  const constants: unknown[] = [outputView];
+  const lines = [`if (at >= ${full}) return ${full};`];
+  let text = "";
+  let constantBytes = 0;
+  for (const piece of [...piecesOf(record, shapes, frame), undefined]) {
+    if (typeof piece === "string") {
+      text += piece;
+      if (text.length > straightBytesMax) return undefined;
+      continue;
+    }
+    const { length, words } = wordsOf(text);
+    text = "";
+    constantBytes += length;
+    if (constantBytes > straightBytesMax) return undefined;
+    lines.push(...words.map((word, i) => `k0.setFloat64(at + ${8 * i}, ${word}, true);`), `at += ${length};`);
+    if (piece === undefined) break;
+    lines.push(`at = k${constants.length}(${piece.value}, at);`);
+    constants.push(
+      namesSomebody(piece.shape, shapes) ? recordWriter(piece.shape, shapes) : smallWriter(piece.shape, shapes),
+    );
+  }
+  return straightFunction([...lines, `return at < ${full} ? at : ${full};`], constants);
+}
+
+/** Constant texts are stored without a check, since the output buffer has this much room beyond `full`. */
+const straightBytesMax = 1024;
+
+function piecesOf(part: RecordPart, shapes: readonly NamedShape[], given?: Frame): Piece[] {
+  const { shape, fields } = part;
+  if (fields === undefined) return [part];
+  const made = shape.of === "named" ? shapes[shape.index]?.constructors[0] : undefined;
+  const frame = given ?? (made === undefined ? tupleFrame : frameOf(made));
+  if (fields.length === 0) return [frame.open, frame.close];
+  const inner = (field: RecordPart): Piece[] =>
+    namesSomebody(field.shape, shapes) ? [field] : piecesOf(field, shapes);
+  return [...fields.flatMap((field, i) => [leadOf(frame, i), ...inner(field)]), frame.close];
 }
 
 function generalWriter(shape: Shape, shapes: readonly NamedShape[], show: typeof showUpTo): Writer {

@@ -13,9 +13,11 @@ import { decode } from "../../../hopper/run/codec/decode.ts";
 import { straightWeigher, straightWeigherOfAll, straightWriter } from "../../../hopper/run/codec/straight.ts";
 import { weight } from "../../../hopper/run/compare.ts";
 import { Fault } from "../../../hopper/run/fault.ts";
+import { counterOf, lettersOf } from "../../../hopper/run/outcome-gas.ts";
+import { writerOf } from "../../../hopper/run/print/value-writers.ts";
 import type { Data, Value } from "../../../hopper/run/value.ts";
 import fc from "../../properties.ts";
-import { baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
+import { anyShape, baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 /** Tuples in tuples, records, and what has no parts. */
 const few: fc.Arbitrary<Shape> = fc.letrec<{ tuple: Shape }>((tie) => ({
@@ -94,6 +96,26 @@ test("weights are the same as the general ones, alone and in a list", async (t) 
     }),
     { numRuns: 500 },
   );
+});
+
+test("generated code counts the same letters as a walk", async (t) => {
+  const anyShaped = anyShape.chain((shape) => valueOfShape(shape, 2).map((value) => ({ shape, value })));
+  await fc.assert(
+    fc.property(fc.oneof(shaped, anyShaped), ({ shape, value }) => {
+      t.is(counterOf(shape, namedShapes)(value), lettersOf(value, shape, namedShapes));
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test("a record's names stand in generated writers and counters only as numbers", (t) => {
+  const made = { name: "exit", fields: [{ of: "Text" }, { of: "Nat" }] as const, labels: ["globalThis", "process"] };
+  const shapes = [{ name: "process", amount: null, constructors: [made] }];
+  for (const generate of [writerOf, counterOf]) {
+    const text = String(generate({ of: "named", index: 0 }, shapes));
+    t.regex(text, /k1\(v\[/);
+    t.is(text.replaceAll(/\b(v|at|k\d+|setFloat64|true|if|return)\b|[\d.]+(e[+-]\d+)?|[\s()[\]{},;+=<>?:-]/g, ""), "");
+  }
 });
 
 test("a value that is too large has the same fault", (t) => {
