@@ -44,6 +44,17 @@ export function verifierThreads(nodes: number, processors: number = usableProces
   return Math.max(1, Math.min(verifierThreadsMax, Math.floor(processors / 2 / nodes)));
 }
 
+/** With fewer processors, a node's other threads keep them all busy before the applier limits it. */
+const processorsForAhead = 4;
+/** Running a call takes about three times as long as checking its result, so further threads would wait for the applier. */
+const aheadThreadsMax = 4;
+
+/** The threads on which each of so many nodes runs calls ahead. */
+export function aheadThreads(nodes: number, processors: number = usableProcessors()): number {
+  const own = processors / nodes;
+  return own < processorsForAhead ? 0 : Math.min(aheadThreadsMax, Math.floor(own / 2));
+}
+
 /** One thread reads and hashes the log for all of them, and each further one costs about 12 MiB and 9 GiB of address space. */
 const auditThreadsMax = 8;
 

@@ -4,12 +4,18 @@
  */
 import { closeSync, openSync, readSync, rmSync, writeSync } from "node:fs";
 
-type ScratchFile = {
+export type ScratchFile = {
   readonly write: (at: number, bytes: Uint8Array) => void;
   /** Reads bytes that were written before. */
   readonly read: (at: number, length: number) => Uint8Array;
+  /** For `writeWhole` on another thread; valid until `close`. */
+  readonly descriptor: () => number;
   readonly close: () => void;
 };
+
+export function writeWhole(file: number, at: number, bytes: Uint8Array): void {
+  for (let done = 0; done < bytes.length;) done += writeSync(file, bytes, done, bytes.length - done, at + done);
+}
 
 /** Creates the file at the first write. All calls throw the system's errors. */
 export function createScratchFile(path: string): ScratchFile {
@@ -23,11 +29,8 @@ export function createScratchFile(path: string): ScratchFile {
     return file;
   };
   return {
-    write: (at, bytes) => {
-      for (let done = 0; done < bytes.length;) {
-        done += writeSync(opened(), bytes, done, bytes.length - done, at + done);
-      }
-    },
+    descriptor: opened,
+    write: (at, bytes) => writeWhole(opened(), at, bytes),
     read: (at, length) => {
       const bytes = new Uint8Array(length);
       for (let done = 0; done < length;) {

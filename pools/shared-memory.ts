@@ -17,6 +17,13 @@ export function sharedMemory(bytes: number): SharedArrayBuffer {
   return buffer;
 }
 
+const { copy } = Buffer.prototype;
+
+/** Like `target.set`, which V8 does byte by byte if the target is shared and the offsets are not aligned. */
+export function copyInto(target: Uint8Array, at: number, source: Uint8Array): void {
+  copy.call(source, target, at);
+}
+
 /** To be called with each message from another thread that may refer to shared memory. */
 export function countSharedIn(message: unknown): void {
   for (const buffer of sharedIn(message, new Set())) count(buffer);

@@ -53,6 +53,11 @@ export type Contracts = {
   /** Checked modules by hash, for the modules that import them. */
   readonly checked: Map<string, CheckedModule>;
   readonly signatures: SignatureCheck;
+  /**
+   * Grows with each command that may change modules, policies, members or rules: all that a call depends on, apart from rows and the
+   * time. It is no part of the state.
+   */
+  revision: number;
 };
 
 export type ContractOptions = {
@@ -76,6 +81,7 @@ export function createContracts(options: ContractOptions): Contracts {
     machine: createMachine({ ...options, lower: lowerAmong(checked) }),
     checked,
     signatures: options.signatures,
+    revision: 0,
   };
 }
 
@@ -180,6 +186,7 @@ function applyState({ machine }: Contracts, said: ReportedState, validator: numb
 }
 
 function applyPlain(contracts: Contracts, command: Runnable, given: CommandContext): Applied {
+  if (command.kind !== "call") contracts.revision++;
   switch (command.kind) {
     case "publish":
       return applyPublish(contracts, command, given);
@@ -268,7 +275,7 @@ export function importContracts(bytes: Uint8Array, options: ContractOptions): Re
   const restored = importState(bytes, { ...options, lower: lowerAmong(checked), recompile });
   if (!restored.ok) return restored;
   stopModules(restored.machine, rechecked);
-  return { ok: true, contracts: { machine: restored.machine, checked, signatures: options.signatures } };
+  return { ok: true, contracts: { machine: restored.machine, checked, signatures: options.signatures, revision: 0 } };
 }
 
 /** An upgrade in progress began under the rules in force. */

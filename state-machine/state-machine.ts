@@ -14,6 +14,8 @@ import type { FrozenState } from "../hopper/run/tables/freeze.ts";
 import { freezeMachine } from "../hopper/run/tables/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
 import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
+import { type CallRecord, gasIn, takeRecord } from "./ahead/call-record.ts";
+import { bytesOf, gasOf } from "./applied-bytes.ts";
 import { answerAuthority } from "./authority-listing.ts";
 import {
   appointConsortium,
@@ -41,11 +43,9 @@ import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { encodeOutcomeInPlace } from "./outcome-bytes.ts";
 import { answerQuestion, decodeQuestion } from "./query.ts";
-import { type Applied, outcomeOf } from "./show-outcome.ts";
+import type { Applied } from "./show-outcome.ts";
 import type { Verified } from "./signed-command.ts";
 import { startDemo } from "./start-demo.ts";
-import { typedAnswer } from "./typed-outcome.ts";
-import { writeSuccess } from "./write-success.ts";
 
 export type StateMachineOptions = Members & {
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
@@ -64,9 +64,15 @@ export type StateMachineOptions = Members & {
 export type StateMachine = {
   /**
    * Applies a client's command at a log index. The outcome's bytes are valid until the next call. Total. `verified` is the result of
-   * `verifyCommand` for this payload: it saves time, and changes no outcome.
+   * `verifyCommand` for this payload, and `record` that of `runAhead`: both save time, and change no outcome.
    */
-  readonly apply: (payload: Uint8Array, client: number, index: number, verified?: Verified) => Uint8Array;
+  readonly apply: (
+    payload: Uint8Array,
+    client: number,
+    index: number,
+    verified?: Verified,
+    record?: CallRecord,
+  ) => Uint8Array;
   /** From rules 4 on, the gas that the last outcome names; otherwise 0. It decides where checkpoints are made. */
   readonly lastGas: () => number;
   /** Other rules decide about commands from now on (see ir/rules.ts). */
@@ -79,10 +85,14 @@ export type StateMachine = {
   readonly contracts: Contracts;
   /** Who signs a client's plain commands, in the form of `CommandContext`. */
   readonly signersOf: (client: number) => ReadonlySet<string>;
+  /** The same for all clients that are no validators. */
+  readonly callers: () => ReadonlyMap<number, ReadonlySet<string>>;
   /** The clients that are closest to their quotas, the closest first. */
   readonly fullestClients: () => readonly ClientUse[];
   /** The time that contracts see now, in milliseconds since 1970. */
   readonly now: () => number;
+  /** The same, or NaN while reading it faults. */
+  readonly knownTime: () => number;
   /** 32 bytes. Takes time in proportion to the state, once after each change. */
   readonly stateHash: () => Uint8Array;
   /** This validator's last report of its clock, in milliseconds since 1970, or 0; undefined while no contract uses the time. */
@@ -184,20 +194,28 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   return {
     contracts,
     signersOf: (client) => present.signersOf.get(client) ?? nobody,
+    callers: () => new Map([...present.signersOf].filter(([client]) => !present.members.validators.has(client))),
     fullestClients: () => fullestClients(contracts.machine, clientsReportedMax),
     now: () => now,
+    knownTime,
     lastGas: () => lastGas,
-    apply: (payload, client, index, verified) => {
+    apply: (payload, client, index, verified, record) => {
       hash = undefined;
       lastGas = 0;
       home.openRows.trim();
       setPayer(contracts.machine, client);
+      const taken = record && takeRecord(record, contracts.revision, knownTime());
+      if (record !== undefined && taken !== undefined) {
+        lastGas = gasIn(record);
+        return taken;
+      }
       if (isContractCommand(payload)) return bytesOf(contracts, applyContract(payload, client, index, verified));
       const refusal = refusalOfDemo(contracts, present, client);
       return refusal === null ? runDemo(payload) : encodeOutcomeInPlace(refusal);
     },
     changeRules: (next) => {
       hash = undefined;
+      contracts.revision++;
       changeContractRules(contracts, next);
       appointConsortium(contracts.machine, present.members);
       present.demoRefusals.clear();
@@ -206,6 +224,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     changeMembers: (next, replaced) => {
       hash = undefined;
       lastGas = 0;
+      contracts.revision++;
       setPayer(contracts.machine, undefined);
       for (const keys of replaced)
         if (keys.isReclaimed) reclaimKey(contracts.machine, keys);
@@ -239,15 +258,6 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       return hash;
     },
   };
-}
-
-function gasOf(applied: Applied): number {
-  return "text" in applied ? (typedAnswer({ ok: applied.ok, text: applied.text }).gas ?? 0) : applied.gasUsed;
-}
-
-function bytesOf({ machine }: Contracts, applied: Applied): Uint8Array {
-  const written = "text" in applied ? undefined : writeSuccess(machine, applied);
-  return written ?? encodeOutcomeInPlace(outcomeOf(machine, applied));
 }
 
 /** A query changes nothing, so even after an error in Juno itself the node can go on. */

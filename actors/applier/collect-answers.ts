@@ -1,6 +1,6 @@
 /** Puts the queued answers of all clients into mail for the sender, which signs each piece of mail once. */
 
-import { sharedMemory } from "../../pools/shared-memory.ts";
+import { copyInto, sharedMemory } from "../../pools/shared-memory.ts";
 import { answersPerTreeMax } from "../../wire/answer-tree.ts";
 import { slabPiece } from "../../wire/slab.ts";
 import type { ClientId } from "../../wire/types.ts";
@@ -61,7 +61,7 @@ function joined(runs: readonly Run[], bytes: number, isSenderNear: boolean): Uin
     : new Uint8Array(bytes < sharedBytesMin ? new ArrayBuffer(bytes) : sharedMemory(bytes));
   let at = 0;
   for (const { chunk, start, end } of runs) {
-    results.set(chunk.subarray(start, end), at);
+    copyInto(results, at, chunk.subarray(start, end));
     at += end - start;
   }
   return results;

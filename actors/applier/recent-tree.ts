@@ -3,6 +3,7 @@
  * stay in memory too, to compute the roots at the indexes that other validators report.
  */
 import { sha256 } from "../../pools/sha256.ts";
+import { copyInto } from "../../pools/shared-memory.ts";
 import { edgeOf, leafHeadBytes, type NodePlace, rootAt } from "../../wire/outcome-tree.ts";
 import {
   beginRecord,
@@ -71,7 +72,7 @@ export function addLeaf(tree: RecentTree, commandHashes: Uint8Array, row: number
     into[at + 8 - i] = index >>> (8 * i);
   }
   for (let i = 0; i < 32; i++) into[at + 9 + i] = commandHashes[row * 32 + i] ?? 0;
-  into.set(outcome, at + leafHeadBytes);
+  copyInto(into, at + leafHeadBytes, outcome);
   if (queue !== undefined) endRecord(queue, length);
   else hashLeaf(hashedNodes(tree), position, into.subarray(0, length));
 }

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { ActorName } from "../../actors/mailbox.ts";
 
 /** Threads of a node in the layout `spread`; `other` is garbage collection, the main thread and the system's threads. */
-export type ThreadName = ActorName | "clients" | "verifier" | "hasher" | "other";
+export type ThreadName = ActorName | "clients" | "verifier" | "ahead" | "hasher" | "other";
 
 /** In the order of the reports. It is a record so that the compiler reports a missing actor. */
 const worksInOrder: { readonly [Name in ThreadName]: boolean } = {
@@ -14,6 +14,7 @@ const worksInOrder: { readonly [Name in ThreadName]: boolean } = {
   log: true,
   "commit-tracker": true,
   applier: true,
+  ahead: false,
   hasher: true,
   sender: true,
   other: false,
@@ -98,8 +99,9 @@ export function threadOf(comm: string): ThreadName {
   const slash = comm.indexOf("/");
   if (slash < 0) return "other";
   const known = comm.slice(slash + 1);
-  // Verifying threads are numbered.
+  // The threads of pools are numbered.
   if (known.startsWith("verify")) return "verifier";
+  if (known.startsWith("ahead")) return "ahead";
   const cut = Buffer.byteLength(comm) === keptBytes;
   return threadNames.find((name) => name === known || (cut && name.startsWith(known))) ?? "other";
 }

@@ -6,6 +6,7 @@ import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { connectionsEach, connectionsPerPeer, flawOfServiceFiles, openFilesLimit } from "../../config/open-files.ts";
+import { aheadThreads } from "../../config/processors.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 import { heartbeatScale, sharedProcessors, sharedReportMs } from "../../config/shared-processors.ts";
 import { makeFolder } from "../../ledger/inherit-owner.ts";
@@ -64,6 +65,7 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
       tls: tls?.value,
       engine: config.verifier.engine,
       verifierThreads: config.verifier.threads,
+      aheadThreads: layout === "single" ? 0 : aheadThreads(place.nodes, place.processors),
       layout,
       layoutReason,
       ...(processNodes > 1 && { processNodes }),

@@ -83,8 +83,8 @@ export function createNodeStateMachine(
     rootQuorum: () => (present.rules >= 4 ? quorumOf(present.validators.length) : undefined),
     readOnly: () => present.readOnly,
     configuration: () => present,
-    apply: (payload, client, index, verified) => {
-      if (!isChange(client)) return machine.apply(payload, client, index, verified);
+    apply: (payload, client, index, verified, record) => {
+      if (!isChange(client)) return machine.apply(payload, client, index, verified, record);
       const command = { client: client as ClientId, payload };
       const next = afterCommitted(present, command, index as LogIndex);
       machine.changeMembers(membersOf(next), keysReplaced(present, command));

@@ -47,6 +47,8 @@ export type NodeSetup = {
   readonly tls: TlsOptions | undefined;
   readonly engine: EngineName;
   readonly verifierThreads: number;
+  /** The threads on which calls run ahead in a flood; may be 0. */
+  readonly aheadThreads: number;
   readonly layout: Layout;
   readonly layoutReason: string;
   /** The number of nodes in its process, if there are others. */

@@ -9,9 +9,10 @@ type Waiting = "event loop" | "futex";
 /** The threads that this one has started for work that is done in order, by name. */
 const helpers = new Map<string, { readonly worker: Worker; readonly waiting: Waiting }>();
 
-/** For a thread that lives as long as the node, and never blocks in native code. */
+/** For a thread that never blocks in native code. */
 export function countHelperThread(name: string, worker: Worker, waiting: Waiting): void {
   worker.once("online", () => helpers.set(name, { worker, waiting }));
+  worker.once("exit", () => helpers.delete(name));
 }
 
 /** By thread; `name` is that of the calling one. */

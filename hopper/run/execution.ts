@@ -105,6 +105,7 @@ export class Execution {
   promised = 0;
   gasLeft: number;
   depth = 0;
+  hasReadTime = false;
   #visited = 0;
   nesting = 0;
   /** Modules that have signed in this command: their tables need no second look. */
@@ -132,11 +133,18 @@ export class Execution {
     this.gasLeft = Math.min(circumstances.gasLimit, limits.gas);
     this.assets.restart();
     this.depth = 0;
+    this.hasReadTime = false;
     this.#visited = 0;
     this.nesting = 0;
     this.#first = undefined;
     if (this.actors.size > 0) this.actors.clear();
     if (this.#others.size > 0) this.#others.clear();
+  }
+
+  readTime(): number {
+    this.hasReadTime = true;
+    const { now } = this.circumstances;
+    return Number.isNaN(now) ? fault("Missing", "TimeUnknown") : now;
   }
 
   spend(gas: number): void {

@@ -5,7 +5,13 @@
 
 /** Seeded and pure. Files in `together` take a few seconds, and share a process where groups.ts allows it. */
 export const searches: { readonly alone: readonly string[]; readonly together: readonly string[] } = {
-  alone: ["deals/simulation", "fuzz/targets", "hopper/run/hazards", "state-machine/total/log-alone"],
+  alone: [
+    "deals/simulation",
+    "fuzz/targets",
+    "hopper/run/hazards",
+    "state-machine/ahead/both-paths",
+    "state-machine/total/log-alone",
+  ],
   together: [
     "actors/message-costs",
     "chaos/linearizability/check-linearizable",
@@ -113,7 +119,7 @@ export const areas: Readonly<Record<string, Area>> = {
       "chaos/{abandoned-run,corruption,floods,link-proxy,repeats,scenario}",
       "client/{job-ends,one-node,signing-threads}",
       "cluster/replica/open-state",
-      "cluster/threads/clients-link",
+      "cluster/threads/{ahead-pool,clients-link}",
       "e2e/*",
       "fuzz/listeners",
       "ledger/faults/{disk-faults,power-cuts}",

@@ -29,6 +29,7 @@ import { createHistogram, durationsOf, type Histogram, observe } from "../../sta
 import { healthReporter, type NodePart, type ReportHealth } from "../../status/node-parts.ts";
 import type { ApplierControl, Boot } from "../boot.ts";
 import { askerOf } from "../node-asker.ts";
+import { type AheadPool, applyWith, createAheadPool, sendAhead, stopAhead } from "./ahead/ahead-pool.ts";
 import { hostApplication, loadVersionsIn } from "./application-host.ts";
 import {
   type CheckpointWatch,
@@ -40,6 +41,7 @@ import {
 import { createTimer, type Timer } from "./earliest-timer.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verifiedIn } from "./signed-pool.ts";
+import { type SpillBehind, spillBehind } from "./spill-behind.ts";
 import { startHasher } from "./start-hasher.ts";
 import { beginReports, type ValidatorReports, wakeReports } from "./validator-reports.ts";
 
@@ -57,7 +59,7 @@ type HostState = {
   readonly timer: Timer;
   readonly checkpointFile: string;
   readonly files: CheckpointFiles;
-  readonly spill: ReturnType<typeof createScratchFile>;
+  readonly spill: SpillBehind;
   readonly hashes: HashRequests;
   readonly signed: SignedPool;
   /** Undefined in a cluster that runs contracts. */
@@ -65,6 +67,8 @@ type HostState = {
   readonly isSenderNear: boolean;
   readonly applyTimes: Histogram;
   readonly reports: ValidatorReports;
+  /** Undefined before the state machine is there, and if no call can run ahead. */
+  ahead: AheadPool | undefined;
 };
 
 /** The applier once it runs, and the calls that wait until it has applied an entry. */
@@ -78,7 +82,7 @@ export function host({ setup, ports, observer, notes, shared }: Boot): ApplierCo
   const warn: Warn = (text) => notes.postMessage({ level: "warn", text, facts: {} });
   const reporter = (part: NodePart): ReportHealth => healthReporter(part, (note) => notes.postMessage(note));
   const applyTimes = createHistogram(0.000125, 18);
-  const receiveOne = timed((mail) => receiveMail(progress, mail), applyTimes);
+  const receiveOne = timed((mail) => receiveMail(own, progress, mail), applyTimes);
   // Nodes that share a process cannot choose another layout, and their launch leaves no trace in the folder.
   const mayChangeLayout = setup.layout === "single" && setup.processNodes === undefined;
   const receiveNow = mayChangeLayout
@@ -125,13 +129,14 @@ export function host({ setup, ports, observer, notes, shared }: Boot): ApplierCo
       (workedMs) => hashingRestMs(runningIn(progress).state.pace, workedMs, performance.now()),
       () => onCheckpointKept(own.watch),
     ),
-    spill: createScratchFile(join(setup.dataFolder, "results")),
+    spill: spillBehind(createScratchFile(join(setup.dataFolder, "results"))),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
     signed,
     loader,
     isSenderNear: ports.get("sender")?.isNear === true,
     applyTimes,
     reports: { setup, send: shell.send, warn, clockAheadMs: 0, timer: undefined },
+    ahead: undefined,
   };
   return controlOf(own, progress);
 }
@@ -165,7 +170,7 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
       const hosted = { application: versions?.inForce(), snapshotBytes: versions?.snapshotBytes(), missingApplication };
       return {
         edges: shell.status(),
-        counters: state?.counters ?? {},
+        counters: { ...state?.counters, ...(own.ahead && { "run ahead": own.ahead.taken }) },
         facts:
           state === undefined
             ? {}
@@ -184,14 +189,16 @@ function controlOf(own: HostState, progress: Progress): ApplierControl {
       own.reports.timer?.stop();
       shell.close();
       own.spill.close();
+      if (own.ahead !== undefined) stopAhead(own.ahead);
       await Promise.all([closeSignedPool(own.signed), own.files.close()]);
     },
   };
 }
 
-function receiveMail(progress: Progress, mail: Mailbox["applier"]): readonly Post[] {
+function receiveMail({ ahead }: HostState, progress: Progress, mail: Mailbox["applier"]): readonly Post[] {
   if (progress.running === undefined) throw new Error(`mail before the beginning: ${mail.kind}`);
   const { state } = progress.running;
+  if (ahead !== undefined && (mail.kind === "apply" || mail.kind === "replay")) sendAhead(ahead, mail.segments);
   const posts = receive(state, mail);
   if (progress.waiters.length > 0) wake(progress, state.appliedIndex);
   return posts;
@@ -281,13 +288,16 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
     machine:
       own.loader === undefined
-        ? machine
+        ? withAhead(own, machine)
         : hostApplication(machine, own.loader, own.reportCost, () => declareCost(own, machine)),
     isSenderNear: own.isSenderNear,
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
     // In the layout `single`, no processor is left for another thread.
     ...(own.setup.layout !== "single" && {
-      startHasher: (queue: LeafQueue) => void startHasher(own.setup.name, queue, own.warn),
+      startHasher: (queue: LeafQueue) => {
+        own.spill.useQueue(queue);
+        startHasher(own.setup.name, queue, own.warn);
+      },
     }),
     checkpoint: (index) => {
       onCheckpointBegun(own.watch);
@@ -310,6 +320,13 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
     now: () => performance.now(),
     later: own.timer.within,
   };
+}
+
+function withAhead(own: HostState, machine: NodeStateMachine): NodeStateMachine {
+  const { name, aheadThreads: threads } = own.setup;
+  if (threads === 0) return machine;
+  own.ahead = createAheadPool({ machine, name, threads, warn: own.warn });
+  return { ...machine, apply: applyWith(own.ahead) };
 }
 
 function declareCost({ shell }: HostState, { versions }: NodeStateMachine): void {

@@ -36,6 +36,12 @@ export function stateNow(machine: Machine, costTable: string): FrozenState {
   return stateOf(machine, costTable, (table) => table.now());
 }
 
+/** Like `stateNow`, as if all tables but this one were empty. */
+export function stateOfOneTable(machine: Machine, costTable: string, only: Table): FrozenState {
+  const none = { size: 0, keyBytes: 0, read: () => undefined };
+  return stateOf(machine, costTable, (table) => (table === only ? table.now() : { ...table.now(), ...none }));
+}
+
 function stateOf(machine: Machine, costTable: string, read: (table: Table) => FrozenTable): FrozenState {
   const tables = byKey([...machine.tables]).map(([, table]) => read(table));
   let rows = 0;

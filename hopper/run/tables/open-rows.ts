@@ -16,12 +16,14 @@ export const openWeightMax: number = 16 * 1024 * 1024;
 /** Pages packed after a small command, which takes up to half a millisecond. */
 const pagesAtOnce = 2;
 /** One in so many rows stays open although there is no room, so that rows in frequent use replace the others. A prime, so no pattern evades it. */
-const staysOneIn = 31;
+const staysOneIn = 127;
 
 export class OpenRows {
   max: number;
   /** Tests make pages small, so that they split often. No outcome depends on it. */
   pageRowsMax: number = pageRowsMax;
+  /** True while other threads read the packed rows, since they cannot see open ones (shared-pages.ts). */
+  lendsAll = false;
   count = 0;
   weight = 0;
   /** Rows that were opened or grew since the last `trim`; a large row counts once for each KiB. */
@@ -42,6 +44,7 @@ export class OpenRows {
    * its old generation.
    */
   wantsLoan(): boolean {
+    if (this.lendsAll) return true;
     if (this.count + this.pageRowsMax < this.max) return false;
     if (++this.#loans === staysOneIn) this.#loans = 0;
     return this.#loans !== 0;

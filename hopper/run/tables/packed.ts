@@ -18,10 +18,8 @@ export type Packed = {
   left: number;
   /** The total length of their keys. */
   keyBytes: number;
-  /** The number of searches for a row, until `guesses` are made. */
+  /** The number of searches that have found a row (guesses.ts). */
   searches: number;
-  /** Places by the hash of their keys, two for each hash. A row that is not among them is searched for. */
-  guesses: Uint16Array | undefined;
 };
 
 /** The canonical bytes of a row's key and value. */
@@ -38,7 +36,7 @@ function startOf({ starts }: Packed, place: number): number {
   return (starts[place] ?? 0) >>> 1;
 }
 
-function isTaken({ starts }: Packed, place: number): boolean {
+export function isTaken({ starts }: Packed, place: number): boolean {
   return ((starts[place] ?? 0) & 1) === 1;
 }
 
@@ -91,51 +89,27 @@ function search({ bytes, starts }: Packed, wanted: Uint8Array, length: number): 
   return low;
 }
 
-/** Hashing all keys of a page takes as long as this many searches. */
-const searchesBeforeGuesses = 64;
-
-/** The place of the row whose key has these `length` bytes and `hashOfKey`; -1 if there is none, or if it is taken out. */
-export function placeOf(packed: Packed, key: Copy, length: number, hash: number): number {
-  const { guesses } = packed;
-  if (guesses !== undefined) {
-    const pair = hash & (guesses.length - 2);
-    for (let slot = pair; slot < pair + 2; slot++) {
-      const guess = ((guesses[slot] ?? 0) ^ tagOf(hash)) - 1;
-      if (guess >= 0 && guess < guessedPlaces && guesses[slot] !== 0 && hasKey(packed, guess, key, length))
-        return isTaken(packed, guess) ? -1 : guess;
-    }
-  } else if (++packed.searches === searchesBeforeGuesses && placesIn(packed) >= searchesBeforeGuesses)
-    packed.guesses = guessesFor(packed);
+/** The place of the row whose key has these `length` bytes; -1 if there is none, or if it is taken out. */
+export function placeOf(packed: Packed, key: Copy, length: number): number {
+  if (packed.left === 0) return -1;
   const place = search(packed, key.bytes, length);
-  return place < placesIn(packed) && !isTaken(packed, place) && hasKey(packed, place, key, length) ? place : -1;
+  return hasKey(packed, place, key, length) && !isTaken(packed, place) ? place : -1;
 }
 
-function hasKey(packed: Packed, place: number, key: Copy, length: number): boolean {
+/** Whether this place exists and has the key with these `length` bytes. Its row may be taken out. */
+export function hasKey(packed: Packed, place: number, key: Copy, length: number): boolean {
+  if (place >= placesIn(packed)) return false;
   const { bytes } = packed;
   const at = startOf(packed, place) + 1;
   if (lengthAt(bytes, at) !== length) return false;
   return isSameRange(packed.view, afterHead(bytes, at), key.view, 0, length);
 }
 
-/** A guess has one more than its place in its low 11 bits, and above them five bits of the hash, so that few wrong ones are tried. */
-const guessedPlaces: number = 2 ** 11 - 1;
-
-function tagOf(hash: number): number {
-  return (hash >>> 25) << 11;
-}
-
-/** A search reads ten rows that are far apart in memory, and a right guess reads one. */
-function guessesFor(packed: Packed): Uint16Array {
-  const { bytes } = packed;
-  const guesses = new Uint16Array(2 << (32 - Math.clz32(placesIn(packed) - 1)));
-  for (let place = 0; place < Math.min(placesIn(packed), guessedPlaces); place++) {
-    const at = startOf(packed, place) + 1;
-    const start = afterHead(bytes, at);
-    const hash = hashOfRange(packed.view, start, start + lengthAt(bytes, at));
-    const pair = hash & (guesses.length - 2);
-    guesses[guesses[pair] === 0 ? pair : pair + 1] = tagOf(hash) | (place + 1);
-  }
-  return guesses;
+/** The `hashOfKey` of the key in this place. */
+export function hashAt(packed: Packed, place: number): number {
+  const at = startOf(packed, place) + 1;
+  const start = afterHead(packed.bytes, at);
+  return hashOfRange(packed.view, start, start + lengthAt(packed.bytes, at));
 }
 
 export function takeOut(packed: Packed, place: number): void {
@@ -210,18 +184,45 @@ export type Run = { readonly rows: number; readonly run: Uint8Array };
 
 /** The rows of `packed` from one place to another that are not taken out, and `more` between them, which is in ascending order. */
 export function repack(packed: Packed, from: number, to: number, more: readonly RowBytes[] = []): Packed {
-  const parts: Part[] = [];
+  const texts = more.map(rowText);
+  let rows = more.length;
+  let length = texts.reduce((sum, text) => sum + text.length, 0);
+  let keyBytes = more.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  for (let place = from; place < to; place++) {
+    if (isTaken(packed, place)) continue;
+    rows++;
+    length += startOf(packed, place + 1) - startOf(packed, place);
+    keyBytes += lengthAt(packed.bytes, startOf(packed, place) + 1);
+  }
+  const bytes = new Uint8Array(length);
+  const made = { bytes, view: viewOf(bytes), starts: new Uint32Array(rows + 1), left: 0, keyBytes, searches: 0 };
   let place = from;
-  for (const row of more) {
+  for (const [i, text] of texts.entries()) {
     // Tables that only grow, such as that of signed commands, mostly add rows after all others.
-    const next = place === to ? to : placeFrom(packed, row.bytes);
-    if (next > place) parts.push(...runsIn(packed, place, next));
-    parts.push({ rows: 1, run: rowText(row) });
+    const next = place === to ? to : placeFrom(packed, more[i]?.bytes ?? "");
+    appendRows(made, packed, place, next);
+    writeText(bytes, startOf(made, made.left), text);
+    endRow(made, text.length);
     place = next;
   }
-  parts.push(...runsIn(packed, place, to));
-  const { rows, run } = joined(parts);
-  return packedFrom(run, 0, rows);
+  appendRows(made, packed, place, to);
+  return made;
+}
+
+/** Copies the rows from one place to another that are not taken out. */
+function appendRows(target: Packed, source: Packed, from: number, to: number): void {
+  for (let place = from; place < to; place++) {
+    const start = startOf(source, place);
+    const at = startOf(target, target.left);
+    for (; place < to && !isTaken(source, place); place++)
+      endRow(target, startOf(source, place + 1) - startOf(source, place));
+    if (startOf(source, place) > start) target.bytes.set(source.bytes.subarray(start, startOf(source, place)), at);
+  }
+}
+
+function endRow(target: Packed, length: number): void {
+  target.starts[target.left + 1] = (target.starts[target.left] ?? 0) + 2 * length;
+  target.left++;
 }
 
 /** Neighbouring rows, also as a string of characters below 256. */
@@ -253,7 +254,17 @@ export function packedFrom(state: Uint8Array, at: number, rows: number): Packed 
   }
   starts[rows] = 2 * (next - at);
   const bytes = at === 0 && next === state.length ? state : ownCopy(state, at, next);
-  return { bytes, view: viewOf(bytes), starts, left: rows, keyBytes, searches: 0, guesses: undefined };
+  return { bytes, view: viewOf(bytes), starts, left: rows, keyBytes, searches: 0 };
+}
+
+/** The same rows in the same places, in one piece of other memory. */
+export function copiedTo(packed: Packed, allocate: (bytes: number) => ArrayBufferLike): Packed {
+  const memory = allocate(packed.starts.byteLength + packed.bytes.length);
+  const starts = new Uint32Array(memory, 0, packed.starts.length);
+  const bytes = new Uint8Array(memory, starts.byteLength);
+  starts.set(packed.starts);
+  bytes.set(packed.bytes);
+  return { ...packed, bytes, view: viewOf(bytes), starts };
 }
 
 /** Whether each row is a pair of byte strings with heads in their shortest form, and inside of the bytes. */

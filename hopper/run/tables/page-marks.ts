@@ -1,6 +1,6 @@
 /**
  * Finds the page of a key by numbers instead of strings, which lie far apart in memory. A mark is made of the first bytes of a key after
- * those that all pages share. Keys with equal marks are compared as strings.
+ * those that all pages share. Keys with equal marks are compared as strings. It serves the keys without a guess (guesses.ts).
  *
  * Gain: without it, a transfer among 1,000 accounts takes 1.13 times as long, and among 100,000 about the same time.
  * Test: test/hopper/run/caches.test.ts

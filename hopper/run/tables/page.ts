@@ -21,6 +21,8 @@ import type { Row } from "./row.ts";
 export type Page = {
   /** All keys of the page are at least this one and below the next page's. It is "" for the first page. */
   readonly from: string;
+  /** Its number among the pages with guesses (guesses.ts); -1 if it has none. */
+  number: number;
   /** Open rows, in the order in which they were opened. */
   open: Row[];
   /** The total length of their keys, since long keys take long to compare. */
@@ -58,7 +60,7 @@ const packedBytesMax: number = 128 * 1024;
 
 export function newPage(from: string, packed: Packed = noneLeft): Page {
   const none = { ordered: undefined, saved: undefined, early: undefined, staged: undefined };
-  return { from, open: [], openKeyBytes: 0, packed, ...none };
+  return { from, number: -1, open: [], openKeyBytes: 0, packed, ...none };
 }
 
 /** The index of the page that this key belongs to. */

@@ -11,9 +11,10 @@
 import { type Copy, copyOf, type Span } from "../codec/byte-strings.ts";
 import type { Encoded } from "../codec/decode.ts";
 import type { Value } from "../value.ts";
+import { Guesses } from "./guesses.ts";
 import { hashOfRange } from "./key-hash.ts";
 import type { OpenRows } from "./open-rows.ts";
-import { keyAt, overwrite, type Packed, placeOf, type Run, rowsIn, takeOut, valueSpanAt } from "./packed.ts";
+import { isTaken, keyAt, overwrite, type Packed, placeOf, type Run, rowsIn, takeOut, valueSpanAt } from "./packed.ts";
 import {
   byBytes,
   type Held,
@@ -60,6 +61,7 @@ export class Pages {
   /** Searches for a page since the pages changed. */
   #searches = 0;
   readonly #open: RowIndex;
+  readonly #guesses = new Guesses();
   readonly #form: Form;
   readonly #openRows: OpenRows;
   readonly #loans: Loan[] = [];
@@ -95,6 +97,11 @@ export class Pages {
     return this.#keyBytes;
   }
 
+  /** The page at this position; undefined after the last one. */
+  at(position: number): Page | undefined {
+    return this.#pages[position];
+  }
+
   find(bytes: string, decoding?: Decoding): Row | undefined {
     // First, since a page that applies an upgrade copies other keys.
     if (this.#staged > 0) this.#pageOf(bytes);
@@ -106,14 +113,16 @@ export class Pages {
       return row;
     }
     for (const loan of this.#loans) if (loan.row.hash === hash && loan.row.bytes === bytes) return loan.row;
-    const page = this.#pageOf(bytes, key);
+    const guessed = this.#guesses.pageOf(key, bytes.length, hash);
+    const page = guessed ?? this.#pageOf(bytes, key);
     const { packed } = page;
-    const place = packed.left === 0 ? -1 : placeOf(packed, key, bytes.length, hash);
-    if (place < 0) {
+    const place = guessed === undefined ? placeOf(packed, key, bytes.length) : this.#guesses.place;
+    if (place < 0 || isTaken(packed, place)) {
       this.#missedPage = page;
       this.#missedHash = hash;
       return undefined;
     }
+    if (guessed === undefined) this.#guesses.learn(page, place, hash, this.#size);
     const value = valueSpanAt(packed, place);
     decoding?.beforeDecoding(value);
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
@@ -132,9 +141,7 @@ export class Pages {
   packedValue(bytes: string): Span | undefined {
     this.keepBorrowed();
     const { packed } = this.#pageOf(bytes);
-    if (packed.left === 0) return undefined;
-    const key = copyOf(bytes);
-    const place = placeOf(packed, key, bytes.length, hashOfRange(key.view, 0, bytes.length));
+    const place = placeOf(packed, copyOf(bytes), bytes.length);
     return place < 0 ? undefined : valueSpanAt(packed, place);
   }
 
@@ -309,6 +316,15 @@ export class Pages {
     if (!page.saved.has(row)) page.saved.set(row, row.value);
   }
 
+  /** The same before a packed value is overwritten in its place. Returns false if that would take too long. */
+  savePacked(page: Page, place: number): boolean {
+    if (this.#frozenFrom === undefined || page.early !== undefined) return true;
+    if (keyAt(page.packed, place) < this.#frozenFrom) return true;
+    if (lightRows(this.#upToDate(page)).length < page.open.length) return false;
+    this.#readEarly(page);
+    return true;
+  }
+
   /** The next rows as they were at the freeze, in ascending order of their key bytes; undefined after the last ones. */
   readFrozen(): readonly (Held | Run)[] | undefined {
     const from = this.#frozenFrom;
@@ -337,6 +353,7 @@ export class Pages {
   #dropIfEmpty(page: Page): void {
     if (sizeOf(page) > 0 || page.saved !== undefined || page.early !== undefined || page.from === "") return;
     this.#pages.splice(this.#pages.indexOf(page), 1);
+    this.#guesses.forget(page);
     this.#forgetMarks();
   }
 

@@ -14,10 +14,11 @@ const slotsMax = 65_536;
 
 export class RowIndex {
   #slots: (Row | undefined)[] = [];
-  /** The hashes of the rows in the slots: reading them from the rows would miss the processor's cache. */
-  #hashes = new Int32Array(0);
-  /** For each pair of slots, at the even one, the number of its rows that are in `#others`. */
-  #displaced = new Uint32Array(0);
+  /**
+   * For each pair of slots: at the even one the high bits of both rows' hashes, since reading them from the rows would miss the
+   * processor's cache, and at the odd one the number of its rows that are in `#others`.
+   */
+  #pairs = new Int32Array(0);
   readonly #others = new Map<string, Row>();
   #count = 0;
   readonly #nameOf: (bytes: string) => string;
@@ -31,10 +32,11 @@ export class RowIndex {
   /** `hash` is the `hashOfKey` of `bytes`. */
   get(bytes: string, hash: number): Row | undefined {
     const pair = this.#pairOf(hash);
-    for (let slot = pair; slot < pair + 2; slot++) {
-      if (this.#hashes[slot] === hash && this.#slots[slot]?.bytes === bytes) return this.#slots[slot];
-    }
-    return this.#displaced[pair] === 0 ? undefined : this.#others.get(this.#nameOf(bytes));
+    const tags = this.#pairs[pair] ?? 0;
+    const tag = hash >>> 16;
+    if ((tags & 0xffff) === tag && this.#slots[pair]?.bytes === bytes) return this.#slots[pair];
+    if (tags >>> 16 === tag && this.#slots[pair + 1]?.bytes === bytes) return this.#slots[pair + 1];
+    return this.#pairs[pair + 1] === 0 ? undefined : this.#others.get(this.#nameOf(bytes));
   }
 
   /** No row with its key may be there. */
@@ -52,7 +54,7 @@ export class RowIndex {
     else if (this.#slots[pair + 1] === row) this.#slots[pair + 1] = undefined;
     else {
       this.#others.delete(this.#nameOf(row.bytes));
-      this.#displaced[pair] = (this.#displaced[pair] ?? 0) - 1;
+      this.#displace(pair, -1);
     }
   }
 
@@ -65,23 +67,24 @@ export class RowIndex {
     const slot = this.#slots[pair] === undefined ? pair : pair + 1;
     if (this.#slots[slot] === undefined) {
       this.#slots[slot] = row;
-      this.#hashes[slot] = row.hash;
+      const shift = 16 * (slot - pair);
+      this.#pairs[pair] = ((this.#pairs[pair] ?? 0) & ~(0xffff << shift)) | ((row.hash >>> 16) << shift);
       return;
     }
     this.#others.set(this.#nameOf(row.bytes), row);
-    this.#displaced[pair] = (this.#displaced[pair] ?? 0) + 1;
+    this.#displace(pair, 1);
+  }
+
+  #displace(pair: number, rows: number): void {
+    this.#pairs[pair + 1] = (this.#pairs[pair + 1] ?? 0) + rows;
   }
 
   /** Rows in `#others` stay there: the names of long keys take long to compute. */
   #resize(slots: number): void {
     const before = this.#slots;
     this.#slots = new Array<Row | undefined>(slots).fill(undefined);
-    this.#hashes = new Int32Array(slots);
-    this.#displaced = new Uint32Array(slots);
+    this.#pairs = new Int32Array(slots);
     for (const row of before) if (row !== undefined) this.#place(row);
-    for (const { hash } of this.#others.values()) {
-      const pair = this.#pairOf(hash);
-      this.#displaced[pair] = (this.#displaced[pair] ?? 0) + 1;
-    }
+    for (const { hash } of this.#others.values()) this.#displace(this.#pairOf(hash), 1);
   }
 }

@@ -7,18 +7,28 @@ import { hexOf } from "../print/show.ts";
 import { loadUsage } from "../quota.ts";
 import { resumeUpgrade, startUpgrade } from "../upgrade.ts";
 import type { Bytes } from "../value.ts";
-import { type FrozenState, freezeState, stateNow, stateVersion } from "./freeze.ts";
+import { type FrozenState, freezeState, stateNow, stateOfOneTable, stateVersion } from "./freeze.ts";
 import { endOfItem, readItem, readLength } from "./items.ts";
+import { joined } from "./packed.ts";
 
 export function exportState(machine: Machine): Uint8Array {
-  const pieces = [...stateNow(machine, tableOf(machine)).pieces];
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
+  return joinedPieces([...stateNow(machine, tableOf(machine)).pieces]);
+}
+
+/** A state with the modules and policies, and without other rows; undefined if it has more than `bytesMax`. */
+export function exportPolicies(machine: Machine, bytesMax: number): Uint8Array | undefined {
+  const pieces: Uint8Array[] = [];
+  let length = 0;
+  for (const piece of stateOfOneTable(machine, tableOf(machine), machine.own.policies).pieces) {
+    pieces.push(piece);
+    length += piece.length;
+    if (length > bytesMax) return undefined;
   }
-  return bytes;
+  return joinedPieces(pieces);
+}
+
+function joinedPieces(pieces: readonly Uint8Array[]): Uint8Array {
+  return joined(pieces.map((run) => ({ rows: 0, run }))).run;
 }
 
 /** The same bytes for this moment, encoded piece by piece while commands go on. It ends an earlier freeze. */

@@ -46,7 +46,7 @@ export class Table {
   #rowsStamp = ++stamps;
   #keyBytesMax = 0;
   /** Named by the key's canonical bytes, or by their hash if they are long. */
-  readonly #rows: Pages;
+  #rows: Pages;
   #shape: IrTable;
   #shapes: readonly NamedShape[];
   #writeKey: Encoder | undefined;
@@ -69,6 +69,16 @@ export class Table {
     this.hasRecordKeys = hasFewParts(shape.key, shapes);
     this.#shape = shape;
     this.#shapes = shapes;
+  }
+
+  get pages(): Pages {
+    return this.#rows;
+  }
+
+  /** For a table whose rows are elsewhere (shared-rows.ts), so that the lengths of their keys are unknown. */
+  replacePages(pages: Pages): void {
+    this.#rows = pages;
+    this.#keyBytesMax = Number.POSITIVE_INFINITY;
   }
 
   get shape(): IrTable {
