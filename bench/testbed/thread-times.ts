@@ -33,13 +33,22 @@ export type ThreadTimes = Readonly<Record<ThreadName, number>>;
 /** Linux keeps 15 bytes of a thread's name, which cuts off `node0/commit-tracker` and `node12/receiver`. */
 const keptBytes = 15;
 
+/** By process and thread id: the last reading of each thread that runs calls ahead. These end while their node goes on. */
+const aheadUs = new Map<number, Map<string, number>>();
+
 /**
- * Microseconds that each thread of a process has run since its start. Threads that are not an actor's count as `other`, ended ones are left
- * out. Throws if there is no such process, and on systems other than Linux.
+ * Microseconds that each thread of a process has run since its start. Threads that are not an actor's count as `other`. Ended ones are
+ * left out, except that those of `ahead` keep their last reading. Throws if there is no such process, and on systems other than Linux.
  */
 export function readThreadTimes(pid: number): ThreadTimes {
   const us = byThread(() => 0);
-  for (const task of readTasks(pid)) us[threadOf(task.comm)] += task.us;
+  const ahead = aheadUs.getOrInsertComputed(pid, () => new Map());
+  for (const task of readTasks(pid)) {
+    const name = threadOf(task.comm);
+    if (name === "ahead") ahead.set(task.id, task.us);
+    else us[name] += task.us;
+  }
+  us.ahead = ahead.values().reduce((sum, own) => sum + own, 0);
   return us;
 }
 
@@ -54,14 +63,16 @@ export function namedThreadsMs(pid: number): Record<string, number> {
   return ms;
 }
 
-function readTasks(pid: number): { comm: string; us: number }[] {
-  const tasks: { comm: string; us: number }[] = [];
+type Task = { readonly id: string; readonly comm: string; readonly us: number };
+
+function readTasks(pid: number): Task[] {
+  const tasks: Task[] = [];
   for (const task of readdirSync(`/proc/${pid}/task`)) {
     try {
       const folder = `/proc/${pid}/task/${task}`;
       const comm = readFileSync(`${folder}/comm`, "utf8").trim();
       // The first field is the time on a processor in nanoseconds.
-      tasks.push({ comm, us: Number(readFileSync(`${folder}/schedstat`, "utf8").split(" ", 1)[0]) / 1000 });
+      tasks.push({ id: task, comm, us: Number(readFileSync(`${folder}/schedstat`, "utf8").split(" ", 1)[0]) / 1000 });
     } catch {
       // The thread has ended since the folder was listed.
     }

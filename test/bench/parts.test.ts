@@ -1,13 +1,15 @@
 /** Small parts of benchmarks. */
 
+import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
 import test from "ava";
 import { type Row, summarize } from "../../bench/data/series.ts";
 import { askProcess } from "../../bench/testbed/measuring-process.ts";
-import { serialThreads, threadOf } from "../../bench/testbed/thread-times.ts";
+import { readThreadTimes, serialThreads, threadOf, threadsObstacle } from "../../bench/testbed/thread-times.ts";
 import { gasBenchmark, outliers } from "../../bench/verbs/gas.ts";
 import { gasCases } from "../../bench/verbs/parts/gas-cases.ts";
 import { runnerOf } from "../../bench/verbs/parts/gas-price.ts";
@@ -79,8 +81,23 @@ test("threads are recognised by the part of their names that Linux keeps", (t) =
   t.is(threadOf("node12/commit-t"), "commit-tracker");
   t.is(threadOf("node12/consensu"), "consensus");
   t.is(threadOf("node0/verify-3"), "verifier");
+  t.is(threadOf("node12/ahead-3"), "ahead");
   t.is(threadOf("node0/log"), "log");
   t.true(serialThreads.includes(threadOf("node0/hasher")));
   t.is(threadOf("node0/lo"), "other");
   t.is(threadOf("V8Worker"), "other");
 });
+
+(threadsObstacle() === undefined ? test : test.skip)(
+  "a thread that has run calls ahead keeps its time when it ends",
+  async (t) => {
+    const named = `require("node:fs").writeFileSync("/proc/thread-self/comm", "node0/ahead-0");
+    require("node:worker_threads").parentPort.on("message", () => {}).postMessage("named");`;
+    const worker = new Worker(named, { eval: true });
+    await once(worker, "message");
+    const { ahead } = readThreadTimes(process.pid);
+    await worker.terminate();
+    t.true(ahead > 0);
+    t.true(readThreadTimes(process.pid).ahead >= ahead);
+  },
+);
