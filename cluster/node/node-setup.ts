@@ -65,7 +65,7 @@ export function setUpNode(config: NodeConfig, processNodes = 1): Checked<NodeSet
       tls: tls?.value,
       engine: config.verifier.engine,
       verifierThreads: config.verifier.threads,
-      aheadThreads: layout === "single" ? 0 : aheadThreads(place.nodes, place.processors),
+      aheadThreads: layout === "spread" ? aheadThreads(place.nodes, place.processors) : 0,
       layout,
       layoutReason,
       ...(processNodes > 1 && { processNodes }),

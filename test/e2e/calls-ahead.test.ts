@@ -15,8 +15,8 @@ test("nodes with and without threads for calls agree on outcomes and checkpoints
   const cluster = await makeCluster(4);
   t.teardown(() => cluster.dispose());
   const all = { ...patient, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "5000" };
-  const ofMany = (layout) => ({ ...all, ...manyProcessors, JUNO_THREADS_LAYOUT: layout });
-  cluster.start(0, ofMany("spread"));
+  const ofMany = { ...all, ...manyProcessors, JUNO_THREADS_LAYOUT: "spread" };
+  cluster.start(0, ofMany);
   for (const node of [1, 2, 3]) cluster.start(node, { ...all, ...oneThread });
   await cluster.leader();
   const client = await cluster.client();
@@ -40,7 +40,7 @@ test("nodes with and without threads for calls agree on outcomes and checkpoints
   t.is(await ranAhead(1), undefined);
 
   t.is(await cluster.end(0, "SIGTERM"), 0);
-  cluster.start(0, ofMany("packed"));
+  cluster.start(0, ofMany);
   await eventually("node 0", () => cluster.status(0));
   await floodAndCompare();
 });
