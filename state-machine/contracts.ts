@@ -186,15 +186,11 @@ function applyState({ machine }: Contracts, said: ReportedState, validator: numb
 }
 
 function applyPlain(contracts: Contracts, command: Runnable, given: CommandContext): Applied {
-  if (command.kind !== "call") contracts.revision++;
-  switch (command.kind) {
-    case "publish":
-      return applyPublish(contracts, command, given);
-    case "call":
-      return applyCall(contracts, command, given);
-    case "policy":
-      return applyPolicy(contracts, command, given);
-  }
+  if (command.kind === "call") return applyCall(contracts, command, given);
+  const outcome =
+    command.kind === "publish" ? applyPublish(contracts, command, given) : applyPolicy(contracts, command, given);
+  if (outcome.ok) contracts.revision++;
+  return outcome;
 }
 
 function applyPolicy(

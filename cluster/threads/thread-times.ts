@@ -12,7 +12,9 @@ const helpers = new Map<string, { readonly worker: Worker; readonly waiting: Wai
 /** For a thread that never blocks in native code. */
 export function countHelperThread(name: string, worker: Worker, waiting: Waiting): void {
   worker.once("online", () => helpers.set(name, { worker, waiting }));
-  worker.once("exit", () => helpers.delete(name));
+  worker.once("exit", () => {
+    if (helpers.get(name)?.worker === worker) helpers.delete(name);
+  });
 }
 
 /** By thread; `name` is that of the calling one. */

@@ -39,7 +39,7 @@ export function createCallRunner(
   if (!restored.ok) throw new Error(restored.reason);
   const { contracts } = restored;
   const { tables, own } = contracts.machine;
-  const reads = createReads();
+  const reads = createReads(contracts.machine.rules);
   const shared = [...tables].filter(([, table]) => table !== own.policies);
   return { contracts, signers, reads, rows: new Map(shared.map(([id, table]) => [id, readShared(table, reads)])) };
 }

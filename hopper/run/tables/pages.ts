@@ -97,6 +97,11 @@ export class Pages {
     return this.#keyBytes;
   }
 
+  /** The number of pages. */
+  get count(): number {
+    return this.#pages.length;
+  }
+
   /** The page at this position; undefined after the last one. */
   at(position: number): Page | undefined {
     return this.#pages[position];

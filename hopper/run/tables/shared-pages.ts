@@ -31,10 +31,28 @@ export type SharedPages = {
   page: number;
   /** The number of passes over all pages that have ended. */
   passes: number;
+  /** True if the sharing should end, to free memory. */
+  isWorn: boolean;
 };
 
 export function createSharedPages(tables: readonly Table[], allocate: SharedPages["allocate"]): SharedPages {
-  return { tables, allocate, byId: new Map(), byPage: new Map(), lastId: 0, table: 0, page: 0, passes: 0 };
+  return {
+    tables,
+    allocate,
+    byId: new Map(),
+    byPage: new Map(),
+    lastId: 0,
+    table: 0,
+    page: 0,
+    passes: 0,
+    isWorn: false,
+  };
+}
+
+/** True if many shared pages have left their tables, as those of a queue do. Their memory is freed only when all sharing ends. */
+function hasManyDropped({ tables, byPage }: SharedPages): boolean {
+  const pages = tables.reduce((sum, table) => sum + table.pages.count, 0);
+  return byPage.size > 1.25 * pages + 64;
 }
 
 /** In calls. Renewing a page takes as long as four calls, so sharing adds at most an eighth to the applier's time. */
@@ -51,6 +69,7 @@ export function sharePages(shared: SharedPages, calls: number): SharedPage[] {
     if (table === undefined) {
       shared.table = 0;
       shared.passes++;
+      shared.isWorn = hasManyDropped(shared);
       break;
     }
     const page = table.pages.at(shared.page);

@@ -4,8 +4,10 @@
  *
  * Rule  a call may find rows that exist, and give them values of the same weight. Anything else throws `leftToApplier`
  */
+import type { Rules } from "../../ir/rules.ts";
 import { type Copy, copyOf, newCopy, type Span } from "../codec/byte-strings.ts";
 import { decode } from "../codec/decode.ts";
+import { gasOfInput } from "../decoding-gas.ts";
 import { Guesses } from "./guesses.ts";
 import { hashOfRange } from "./key-hash.ts";
 import { placeOf, valueSpanAt } from "./packed.ts";
@@ -22,14 +24,16 @@ export const leftToApplier: Error = new Error("assert: only a call that runs ahe
 export type Found = { readonly row: Row; readonly id: number; readonly place: number; readonly value: Span };
 
 /** The rows of the running call, in all tables. The caller empties `found` before each call. */
-export type Reads = { readonly found: Found[]; readonly copies: Copy };
+export type Reads = { readonly found: Found[]; readonly copies: Copy; readonly rules: Rules };
 
 /** Found rows are searched one by one. */
 const rowsMax = 32;
 const valueBytesMax = 4096;
+/** The most that a row may cost as an argument. No call pays for checking that a row's long fractions are reduced. */
+const decodingGasMax = 2048;
 
-export function createReads(): Reads {
-  return { found: [], copies: newCopy(rowsMax * valueBytesMax) };
+export function createReads(rules: Rules): Reads {
+  return { found: [], copies: newCopy(rowsMax * valueBytesMax), rules };
 }
 
 export type SharedRows = {
@@ -89,6 +93,7 @@ function find(rows: SharedRows, bytes: string): Row {
   if (guessed === undefined) guesses.learn(page, place, hash, rows.tableRows);
   const value = copied(reads, valueSpanAt(page.packed, place));
   // The applier may be writing these bytes, so they are checked like a client's.
+  if (gasOfInput(reads.rules, [value], [], decodingGasMax) > decodingGasMax) giveUp();
   const decoded = decode(value, table.shape.value, table.shapes);
   if (!decoded.ok) giveUp();
   const row = new Row(table, bytes, decoded.value, table.weigh(decoded.value));

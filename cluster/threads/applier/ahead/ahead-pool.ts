@@ -88,7 +88,8 @@ export function sendAhead(pool: AheadPool, segments: readonly Segment[]): void {
 }
 
 function mayGoOn({ attempts }: AheadPool, { ahead, nextChunk }: Running): boolean {
-  return ahead.revision === ahead.contracts.revision && nextChunk < chunksMax && isWorthwhile(attempts);
+  const isUsedUp = ahead.pages.isWorn || nextChunk >= chunksMax;
+  return ahead.revision === ahead.contracts.revision && !isUsedUp && isWorthwhile(attempts);
 }
 
 function callsIn({ count, data, payloadStarts }: Entries): number {
@@ -110,7 +111,7 @@ function start(pool: AheadPool): void {
       const workerData: AheadBoot = { name: `${pool.name}/ahead-${position}`, position, setting: ahead.setting, ring };
       const worker = new Worker(file, { name: workerData.name, workerData, ...threadOptions });
       workers.push(worker);
-      countHelperThread(`ahead-${worker.threadId}`, worker, "futex");
+      countHelperThread(`ahead-${position}`, worker, "futex");
       worker.on("error", (error) => fail(pool, error)).unref();
     }
   } catch (error) {
