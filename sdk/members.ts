@@ -16,9 +16,9 @@ import * as proto from "../wire/gen/juno.ts";
 import {
   conflictText,
   createProvenChanges,
+  followPassedProofs,
   newestConfirmed,
   type ProvenChanges,
-  receiveProofs,
   wayTo,
 } from "../wire/proven-changes.ts";
 import { type Checked, type ConfigurationProof, type Digest, sameBytes } from "../wire/types.ts";
@@ -130,7 +130,7 @@ function noChanges({ genesis, cluster }: Founding): ProvenChanges {
 }
 
 function follow(proven: ProvenChanges, changes: readonly string[]): ProvenChanges {
-  for (const frame of changes) receiveProofs(proven, undefined, base64.decode(frame));
+  for (const frame of changes) followPassedProofs(proven, base64.decode(frame));
   return proven;
 }
 

@@ -75,20 +75,10 @@ export function receiveProofs(
   from: NodeId | undefined,
   frame: Uint8Array,
 ): Answered | undefined {
-  const { hash, checks } = changes;
-  const opened = open(frame, checks.cluster);
-  if (!opened.ok || opened.value.body.$case !== "configurationResponse") return undefined;
-  const { body, signed, signature } = opened.value;
-  const answer = body.value;
+  const opened = openAnswer(changes, from, frame);
+  if (opened === undefined) return undefined;
+  const { answer, isSignedWith } = opened;
   const { node } = answer;
-  if (node !== (from ?? node)) return undefined;
-  const verdicts = new Map<string, boolean>();
-  const isSignedWith = (key: Uint8Array): boolean => {
-    const text = textOfBytes(key);
-    const verdict = verdicts.get(text) ?? checks.verify(signature, signatureInput(hash, body.$case, signed), key);
-    verdicts.set(text, verdict);
-    return verdict;
-  };
   const known = changes.all.size;
   const flaw = followProofs(changes, answer, isSignedWith);
   const isNew = changes.all.size > known;
@@ -100,6 +90,39 @@ export function receiveProofs(
   const isElsewhere = answer.fromIndex > indexOf(changes.trusted) && (flaw !== undefined || !isOnWay(changes, answer));
   const last = isNew ? answer.proofs.at(-1)?.commit?.index : undefined;
   return { report, flaw, askAgainFrom: isElsewhere ? indexOf(changes.trusted) : last };
+}
+
+/**
+ * Follows the proofs in an answer that somebody else has passed on. Unlike `receiveProofs`, it needs no report, so it checks the
+ * answer's signature only where that adds a confirmation. The SDK reads the same answers for each result that it checks.
+ */
+export function followPassedProofs(changes: ProvenChanges, frame: Uint8Array): void {
+  const opened = openAnswer(changes, undefined, frame);
+  if (opened === undefined) return;
+  followProofs(changes, opened.answer, opened.isSignedWith);
+  choose(changes);
+}
+
+type OpenedAnswer = { readonly answer: ConfigurationResponse; readonly isSignedWith: (key: Uint8Array) => boolean };
+
+function openAnswer(
+  { hash, checks }: ProvenChanges,
+  from: NodeId | undefined,
+  frame: Uint8Array,
+): OpenedAnswer | undefined {
+  const opened = open(frame, checks.cluster);
+  if (!opened.ok || opened.value.body.$case !== "configurationResponse") return undefined;
+  const { body, signed, signature } = opened.value;
+  const answer = body.value;
+  if (answer.node !== (from ?? answer.node)) return undefined;
+  const verdicts = new Map<string, boolean>();
+  const isSignedWith = (key: Uint8Array): boolean => {
+    const text = textOfBytes(key);
+    const verdict = verdicts.get(text) ?? checks.verify(signature, signatureInput(hash, body.$case, signed), key);
+    verdicts.set(text, verdict);
+    return verdict;
+  };
+  return { answer, isSignedWith };
 }
 
 function indexOf({ inForce }: Proven): LogIndex {
@@ -117,7 +140,7 @@ function followProofs(
     const next = addProof(changes, before, proof);
     if (typeof next === "string") return next;
     const key = next.inForce.configuration.validators.find(({ id }) => id === node)?.publicKey;
-    if (key !== undefined && isSignedWith(key)) next.confirmedBy.add(node);
+    if (key !== undefined && !next.confirmedBy.has(node) && isSignedWith(key)) next.confirmedBy.add(node);
     before = [next];
   }
   return undefined;

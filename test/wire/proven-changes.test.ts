@@ -21,6 +21,7 @@ import {
   askFrom,
   conflictText,
   createProvenChanges,
+  followPassedProofs,
   newestConfirmed,
   receiveProofs,
   successorOf,
@@ -113,6 +114,34 @@ test("a reader follows the longest sequence, and may store what f+1 present vali
   t.deepEqual(newest(), log.newest(), "a node that is behind takes nothing back");
   ask(log, 5);
   t.deepEqual(newestConfirmed(changes).inForce, log.newest());
+});
+
+test("an answer that is passed on confirms only with its node's signature, which is checked once", (t) => {
+  const log = createChangeLog(genesis, keys, engine);
+  const checks = checksFor(cluster);
+  let checkCount = 0;
+  const verify: typeof checks.verify = (...given) => {
+    checkCount++;
+    return checks.verify(...given);
+  };
+  const changes = createProvenChanges(sha256, { ...checks, verify }, inForceAtFirst(genesis, cluster));
+  followPassedProofs(changes, answer(log, 0, 0));
+  t.is(checkCount, 0, "an answer without changes confirms nothing");
+
+  submit(log, signed(log, [readOnly("why")]));
+  const first = answer(log, 0, 0);
+  const second = answer(log, 1, 0);
+  const forged = Uint8Array.from(second).fill(0, -32);
+  for (const frame of [first, first, forged, forged]) followPassedProofs(changes, frame);
+  t.is(newestConfirmed(changes), changes.trusted);
+  followPassedProofs(changes, second);
+  t.deepEqual(newestConfirmed(changes).inForce, log.newest());
+
+  checkCount = 0;
+  for (const frame of [first, second]) followPassedProofs(changes, frame);
+  t.is(checkCount, 0);
+  const { report } = receiveProofs(changes, 1 as NodeId, forged) ?? t.fail();
+  t.is(report, undefined, "a report needs the signature of a node that has confirmed, too");
 });
 
 test("of two successors the one counts that its own validators confirm, whichever comes first", (t) => {
