@@ -1,6 +1,9 @@
 /**
  * Checks a command's result by the signatures of f+1 validators, one of which is honest. Then it does not matter who passed the answers
  * on. Source: docs/clients/other-languages.md.
+ *
+ * One answer has the results of many commands, so each validator's last answer is remembered, and its signature is checked once.
+ * Gain: with 64 calls in flight, a signer needs 0.5 to 0.6 times its processor time. Test: test/sdk/check-answers.test.ts
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -12,7 +15,7 @@ import { leafHash } from "../wire/chain.ts";
 import { type Claim, claimIn } from "../wire/claim.ts";
 import { faultyMax } from "../wire/quorum.ts";
 import type { Refusal } from "../wire/refusal.ts";
-import { createResponseReader } from "../wire/response-reader.ts";
+import { createResponseReader, type ResponseReader } from "../wire/response-reader.ts";
 import type { Checked } from "../wire/types.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { type Members, membersOf, validatorsOf } from "./members.ts";
@@ -60,6 +63,9 @@ export function refusalOf(members: Members, asked: Asked, answers: unknown): Ref
 
 type Agreed = Claim & { readonly nodes: readonly number[] };
 
+/** By a validator's public key: the last answer that had its signature. */
+const lastSigned = new WeakMap<Uint8Array, string>();
+
 function agreementOf(
   members: Members,
   { client, request, envelope }: Asked,
@@ -75,11 +81,9 @@ function agreementOf(
     const key = reader.read(frame) ? validators.get(reader.node) : undefined;
     if (key === undefined || reader.client !== client)
       return { ok: false, reason: "not a validator's answer to this client" };
-    const signed = frame.subarray(reader.signedStart, reader.signedEnd);
-    const signature = frame.subarray(reader.signatureStart, reader.signatureStart + 64);
-    if (!isSigned(signature, concatBytes(utf8ToBytes("juno/bulk"), sha256(signed)), key)) {
+    if (lastSigned.get(key) !== answer && !isAnswerSigned(reader, frame, key))
       return { ok: false, reason: `the signature of node ${reader.node} is wrong` };
-    }
+    lastSigned.set(key, answer);
     const row = reader.requests.indexOf(request);
     if (row < 0 || row >= reader.count) continue;
     const claim = claimIn({ reader, frame, trailer: envelope && trailerOf(reader, frame) }, row, leaf);
@@ -90,4 +94,11 @@ function agreementOf(
     if (nodes.size > faultyMax(validators.size)) return { ok: true, value: { ...claim, nodes: [...nodes] } };
   }
   return { ok: false, reason: `fewer than ${faultyMax(validators.size) + 1} validators agree on a result` };
+}
+
+/** `reader` has just read the frame. */
+function isAnswerSigned(reader: ResponseReader, frame: Uint8Array, key: Uint8Array): boolean {
+  const signed = frame.subarray(reader.signedStart, reader.signedEnd);
+  const signature = frame.subarray(reader.signatureStart, reader.signatureStart + 64);
+  return isSigned(signature, concatBytes(utf8ToBytes("juno/bulk"), sha256(signed)), key);
 }

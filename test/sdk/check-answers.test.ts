@@ -58,3 +58,24 @@ test("fewer, other or forged answers prove nothing", (t) => {
     t.false(check(...answers).ok);
   }
 });
+
+test("a verdict does not depend on the answers that were checked before", (t) => {
+  const true0 = answer(0);
+  const true1 = answer(1);
+  const forged = answer(1, "Success", 12, 7, 0);
+  const lie = answer(1, "Lie", 12, 7, 0);
+  const seconds = [true1, true1, forged, forged, true1, lie, lie, true0, true1];
+  const asked = { client: 7, request: 9 };
+  // A new copy of the genesis has no remembered answers.
+  const plain = seconds.map((second) => checkAnswers(structuredClone(file), asked, [true0, second]));
+  t.deepEqual(
+    plain.map(({ ok }) => ok),
+    seconds.map((second) => second === true1),
+  );
+  t.deepEqual(
+    seconds.map((second) => check(true0, second)),
+    plain,
+  );
+  t.false(checkAnswers(file, { ...asked, request: 10 }, [true0, true1]).ok);
+  t.false(checkAnswers(file, { ...asked, client: 8 }, [true0, true1]).ok);
+});
