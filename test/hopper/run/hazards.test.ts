@@ -449,7 +449,7 @@ test("words that are looked for are found", (t) => {
 
 /**
  * The only file that creates functions from strings, which generated-code.test.ts and straight.test.ts check; files that report why bytes
- * are refused; and files that split bytes, search in lists, or calculate with bigints or days, where shifts and remainders are exact.
+ * are refused; and files that split bytes or hashes, search in lists, or calculate with bigints or days, where shifts and remainders are exact.
  */
 const allowed: Readonly<Record<string, RegExp>> = {
   "generated code": /run\/compiler\/function-of-text\.ts$/,
@@ -460,7 +460,7 @@ const allowed: Readonly<Record<string, RegExp>> = {
   // Only messages of Juno's own errors, of a refused state, and of tests.
   "messages of the platform": /run\/(?:codec\/decode|tables\/state-bytes|run-tests)\.ts$/,
   "shifts and remainders":
-    /(?:run\/\w+\/(?:canonical|date-primitives|dictionary|heads|integer|journal|key-hash|packed|page-marks|read-scalars|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
+    /(?:run\/\w+\/(?:canonical|date-primitives|dictionary|guesses|heads|integer|journal|key-hash|packed|page-marks|read-scalars|row-index|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
 };
 
 for (const [what, words] of Object.entries(unreachable)) {
