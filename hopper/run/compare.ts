@@ -85,7 +85,7 @@ function sameBefore(a: string, b: string, length: number): number {
  */
 export function weight(value: Value, most: number = Number.POSITIVE_INFINITY): number {
   if (typeof value === "number") return 4;
-  if (typeof value === "string") return value.length > most ? value.length : 1 + utf8Size(value);
+  if (typeof value === "string") return weightOfScalar(value, most);
   if (isShortRat(value)) return shortRatWeight;
   walk.steps = 0;
   walk.known = undefined;
