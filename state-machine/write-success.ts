@@ -5,7 +5,6 @@
  * Gain: without it, a transfer takes 1.43 times as long. Test: test/state-machine/write-success.test.ts
  */
 import type { IrCommand, IrEvent, IrTable } from "../hopper/ir/ir.ts";
-import { rangesOf } from "../hopper/run/codec/byte-strings.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import {
@@ -39,8 +38,6 @@ const headBytes = 3;
 const [forWord, gasWord] = [wordsOf(" for "), wordsOf(" gas")];
 const [markOpen, keyClose] = [wordsOf("spent["), wordsOf("]")];
 
-const outputRange = rangesOf(outputBuffer);
-
 /** The outcome's bytes, valid until the next call; undefined if it has to be written from its texts. */
 export function writeSuccess(machine: Machine, success: Success): Uint8Array | undefined {
   const { value, gasUsed, events, changes, mark } = success;
@@ -63,7 +60,7 @@ export function writeSuccess(machine: Machine, success: Success): Uint8Array | u
   if (at >= full) return undefined;
   starts[rows] = at;
   sortRows(rows);
-  return outputRange(start, at);
+  return outputBuffer.subarray(start, at);
 }
 
 /** Writes a count that ends at `end`, and returns where it starts. */

@@ -5,7 +5,6 @@
  * Gain: without it, the demo's transfer takes 2.15 times as long. Test:
  * test/state-machine/demo/direct-transfer.test.ts
  */
-import { rangesOf } from "../../hopper/run/codec/byte-strings.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import type { Circumstances } from "../../hopper/run/execution.ts";
 import { execute, type Machine } from "../../hopper/run/machine.ts";
@@ -45,7 +44,6 @@ export function createDirectTransfer(machine: Machine, hash: string, tables: Dem
   const ledger = createLedgerBytes(tables);
   const parts = createTransferParts();
   const sink = paddedOf(new Uint8Array(), outcomeBytesMax);
-  const range = rangesOf(sink.bytes);
 
   return (payload) => {
     if (!readTransfer(payload, parts)) return undefined;
@@ -78,7 +76,7 @@ export function createDirectTransfer(machine: Machine, hash: string, tables: Dem
       putChange(sink, to, toBefore);
       if (!isInOrder) putChange(sink, from, fromBefore);
     }
-    return range(start, sink.length);
+    return sink.bytes.subarray(start, sink.length);
   };
 }
 

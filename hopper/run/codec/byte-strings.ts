@@ -59,24 +59,6 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** A power of two. */
-const rangesKept = 256;
-
-/** Like `subarray` of these bytes, but it returns recent views again: making one takes as long as copying a thousand bytes. */
-export function rangesOf(bytes: Uint8Array): (start: number, end: number) => Uint8Array {
-  const ranges = new Array<Uint8Array | undefined>(rangesKept).fill(undefined);
-  const starts = new Int32Array(rangesKept);
-  return (start, end) => {
-    const place = end & (rangesKept - 1);
-    const known = ranges[place];
-    if (known?.length === end - start && starts[place] === start) return known;
-    const range = bytes.subarray(start, end);
-    ranges[place] = range;
-    starts[place] = start;
-    return range;
-  };
-}
-
 /** A text as bytes, which are read several times as fast as its characters. */
 export type Copy = { readonly bytes: Uint8Array; readonly view: DataView };
 

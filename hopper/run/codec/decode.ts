@@ -148,7 +148,7 @@ function newReader(shape: Shape, shapes: readonly NamedShape[]): Reader {
     case "Id":
       return (source) => leave(source, readBytes(enter(source)));
     case "Principal":
-      return (source) => readKeyPrincipal(source) ?? leave(source, readPrincipal(enter(source)));
+      return (source) => leave(source, readPrincipal(enter(source)));
     case "list":
       return listReader(shape.item, shapes);
     case "map":
@@ -331,17 +331,6 @@ function finishMaps({ postponed = [], maps = [] }: Source): void {
       before = entry.order;
     }
   }
-}
-
-/** The heads of a key's principal: a pair, its tag, and a byte string of `keyBytes`. */
-const keyHeads = 0x8200_5820;
-
-/** Nearly all principals are keys. Reads nothing if the next one is not. */
-function readKeyPrincipal(source: Source): Value | undefined {
-  const { view, at, end, room } = source;
-  if (at + 4 + keyBytes > end || room < 2 || view.getUint32(at) !== keyHeads) return undefined;
-  source.at = at + 4 + keyBytes;
-  return recentKeyAt(view, at + 4).who;
 }
 
 function readPrincipal(source: Source): Value {

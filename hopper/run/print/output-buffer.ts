@@ -83,22 +83,17 @@ export function putKeyHex(bytes: string, at: number): number {
   if (at + keyDigits >= full) return full;
   const recent = recentKey(bytes);
   const start = recent.place * keyDigits;
-  if (recent.hasDigits) copyText(digits, start, view, at, keyDigits);
+  if (recent.hasDigits) copyDigits(digits, start, view, at);
   else {
     putHex(bytes, at);
-    copyText(view, at, digits, start, keyDigits);
+    copyDigits(view, at, digits, start);
     recent.hasDigits = true;
   }
   return at + keyDigits;
 }
 
-export const wordBytes = 8;
-
-/** Copies UTF-8 of at least `wordBytes` as doubles, like `Words`. It reads and writes nothing else. */
-export function copyText(source: DataView, from: number, target: DataView, to: number, length: number): void {
-  const last = length - wordBytes;
-  for (let i = 0; i < last; i += wordBytes) target.setFloat64(to + i, source.getFloat64(from + i, true), true);
-  target.setFloat64(to + last, source.getFloat64(from + last, true), true);
+function copyDigits(source: DataView, from: number, target: DataView, to: number): void {
+  for (let i = 0; i < keyDigits; i += 8) target.setFloat64(to + i, source.getFloat64(from + i, true), true);
 }
 
 /** The sign and the digits of 2^53. */

@@ -19,7 +19,6 @@ import {
   type Words,
   wordsOf,
 } from "./output-buffer.ts";
-import { repeatingWriter } from "./repeating-writer.ts";
 import { type Frame, frameOf, leadOf, showKeyUpTo, showUpTo, tupleFrame } from "./show.ts";
 
 /** Writes the whole text of a value at an offset of the output buffer, and returns its end or `full`. */
@@ -37,16 +36,9 @@ export function keyWriterOf(shape: Shape, shapes: readonly NamedShape[]): Writer
   return straightWriter(shape, shapes, frame) ?? fieldsWriter(frame, shape.items, shapes);
 }
 
-const recordWriter: OfShape<Writer> = perShape((shape, shapes) => {
-  const put = straightWriter(shape, shapes) ?? smallWriter(shape, shapes);
-  return namesSomebody(shape, shapes) ? repeatingWriter(put) : put;
-});
-
-/** True for a record with a principal among its fields, such as a unit or an account. */
-function namesSomebody(shape: Shape, shapes: readonly NamedShape[]): boolean {
-  const made = shape.of === "named" ? shapes[shape.index]?.constructors[0] : undefined;
-  return made?.fields.some(({ of }) => of === "Principal") ?? false;
-}
+const recordWriter: OfShape<Writer> = perShape(
+  (shape, shapes) => straightWriter(shape, shapes) ?? smallWriter(shape, shapes),
+);
 
 /** A constant text, or a part whose text varies. */
 type Piece = string | RecordPart;
@@ -75,9 +67,7 @@ function straightWriter(shape: Shape, shapes: readonly NamedShape[], frame?: Fra
     lines.push(...words.map((word, i) => `k0.setFloat64(at + ${8 * i}, ${word}, true);`), `at += ${length};`);
     if (piece === undefined) break;
     lines.push(`at = k${constants.length}(${piece.value}, at);`);
-    constants.push(
-      namesSomebody(piece.shape, shapes) ? recordWriter(piece.shape, shapes) : smallWriter(piece.shape, shapes),
-    );
+    constants.push(smallWriter(piece.shape, shapes));
   }
   return straightFunction([...lines, `return at < ${full} ? at : ${full};`], constants);
 }
@@ -91,9 +81,7 @@ function piecesOf(part: RecordPart, shapes: readonly NamedShape[], given?: Frame
   const made = shape.of === "named" ? shapes[shape.index]?.constructors[0] : undefined;
   const frame = given ?? (made === undefined ? tupleFrame : frameOf(made));
   if (fields.length === 0) return [frame.open, frame.close];
-  const inner = (field: RecordPart): Piece[] =>
-    namesSomebody(field.shape, shapes) ? [field] : piecesOf(field, shapes);
-  return [...fields.flatMap((field, i) => [leadOf(frame, i), ...inner(field)]), frame.close];
+  return [...fields.flatMap((field, i) => [leadOf(frame, i), ...piecesOf(field, shapes)]), frame.close];
 }
 
 function generalWriter(shape: Shape, shapes: readonly NamedShape[], show: typeof showUpTo): Writer {

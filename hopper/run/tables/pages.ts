@@ -8,7 +8,7 @@
  * A freeze preserves the rows of one moment for a reader that takes one page at a time while commands go on: the first change of a row
  * that is still unread saves its value.
  */
-import { type Copy, copyOf, type Span } from "../codec/byte-strings.ts";
+import { copyOf, type Span } from "../codec/byte-strings.ts";
 import type { Encoded } from "../codec/decode.ts";
 import type { Value } from "../value.ts";
 import { Guesses } from "./guesses.ts";
@@ -31,7 +31,6 @@ import {
   runOf,
   sizeOf,
 } from "./page.ts";
-import { indexByMarks, marksOf, type PageMarks } from "./page-marks.ts";
 import { firstKeyOnPage, type KeyRange, updateOrder } from "./page-order.ts";
 import type { Row } from "./row.ts";
 import { RowIndex } from "./row-index.ts";
@@ -57,9 +56,6 @@ const loanBytesMax = 512;
 
 export class Pages {
   readonly #pages: Page[] = [newPage("")];
-  #marks: PageMarks | undefined;
-  /** Searches for a page since the pages changed. */
-  #searches = 0;
   readonly #open: RowIndex;
   readonly #guesses = new Guesses();
   readonly #form: Form;
@@ -119,7 +115,7 @@ export class Pages {
     }
     for (const loan of this.#loans) if (loan.row.hash === hash && loan.row.bytes === bytes) return loan.row;
     const guessed = this.#guesses.pageOf(key, bytes.length, hash);
-    const page = guessed ?? this.#pageOf(bytes, key);
+    const page = guessed ?? this.#pageOf(bytes);
     const { packed } = page;
     const place = guessed === undefined ? placeOf(packed, key, bytes.length) : this.#guesses.place;
     if (place < 0 || isTaken(packed, place)) {
@@ -255,7 +251,6 @@ export class Pages {
     const page = newPage(this.#size === 0 ? "" : keyAt(packed, 0), packed);
     if (this.#size === 0) this.#pages.pop();
     this.#pages.push(page);
-    this.#forgetMarks();
     this.#size += packed.left;
     this.#keyBytes += packed.keyBytes;
     if (isTooLarge(page, this.#openRows.pageRowsMax)) this.#split(page);
@@ -359,7 +354,6 @@ export class Pages {
     if (sizeOf(page) > 0 || page.saved !== undefined || page.early !== undefined || page.from === "") return;
     this.#pages.splice(this.#pages.indexOf(page), 1);
     this.#guesses.forget(page);
-    this.#forgetMarks();
   }
 
   /** Stores a row's value after the upgrade, which nobody else sees until all rows are migrated. */
@@ -403,18 +397,8 @@ export class Pages {
     return page;
   }
 
-  #pageOf(bytes: string, key?: Copy): Page {
-    const pages = this.#pages;
-    if (pages.length === 1) return this.#pageAt(0);
-    // Making marks takes less time than a search for each page.
-    if (this.#marks === undefined && ++this.#searches > pages.length) this.#marks = marksOf(pages);
-    if (this.#marks === undefined) return this.#pageAt(indexIn(pages, bytes));
-    return this.#pageAt(indexByMarks(this.#marks, pages, bytes, key ?? copyOf(bytes)));
-  }
-
-  #forgetMarks(): void {
-    this.#marks = undefined;
-    this.#searches = 0;
+  #pageOf(bytes: string): Page {
+    return this.#pageAt(indexIn(this.#pages, bytes));
   }
 
   #pageAt(index: number): Page {
@@ -428,7 +412,6 @@ export class Pages {
     const second = halve(page);
     this.#openRows.split(this, page, second);
     this.#pages.splice(this.#pages.indexOf(page) + 1, 0, second);
-    this.#forgetMarks();
     for (const half of [page, second]) if (isTooLarge(half, this.#openRows.pageRowsMax)) this.#split(half);
   }
 }

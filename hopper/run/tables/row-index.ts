@@ -3,7 +3,8 @@
  * of opening a row. So most rows have one of two slots, by the hash of their key. Anyone can choose keys with equal hashes: such
  * rows go to a `Map`, and cost no more than it does.
  *
- * Gain: with only a `Map`, a transfer takes 1.13 times as long. Test: test/hopper/run/row-index.test.ts
+ * Gain: with only a `Map`, a transfer among 1,000 accounts takes 1.12 times as long.
+ * Test: test/hopper/run/row-index.test.ts
  */
 import { hashOfKey } from "./key-hash.ts";
 import type { Row } from "./row.ts";

@@ -10,8 +10,6 @@ import { showUpTo } from "../../../hopper/run/print/show.ts";
 import { homeOf } from "../../../hopper/run/tables/home.ts";
 import { createOwnTables } from "../../../hopper/run/tables/own-tables.ts";
 import { rowText } from "../../../hopper/run/tables/packed.ts";
-import { indexIn, newPage } from "../../../hopper/run/tables/page.ts";
-import { indexByMarks, marksOf } from "../../../hopper/run/tables/page-marks.ts";
 import type { Table } from "../../../hopper/run/tables/table.ts";
 import { principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
@@ -27,24 +25,6 @@ test("bytes and strings convert alike at every length and offset", (t) => {
     t.is(Buffer.compare(written, bytes), 0);
     t.is(Buffer.compare(copyOf(text).bytes.subarray(0, length), bytes.subarray(2, -1)), 0);
   }
-});
-
-test("marks find the same page as a search among strings", async (t) => {
-  // Two long units reach the end of a mark.
-  const ending = fc.string({ unit: fc.constantFrom("\x00", "\x01", "\xff", "k".repeat(23)), maxLength: 9 });
-  const key = fc.tuple(fc.constantFrom("", "a", "ab", "a".repeat(300)), ending).map((parts) => parts.join(""));
-  await fc.assert(
-    fc.property(key, fc.uniqueArray(ending, { maxLength: 30 }), fc.array(key), (start, endings, others) => {
-      const froms = [...new Set(["", ...endings.map((one) => start + one)])].sort();
-      const pages = froms.map((from) => newPage(from));
-      const keys = [...others, ...froms.flatMap((from) => [from, `${from}\x00`, from.slice(0, -1)])];
-      const marks = marksOf(pages);
-      t.deepEqual(
-        keys.map((one) => indexByMarks(marks, pages, one, copyOf(one))),
-        keys.map((one) => indexIn(pages, one)),
-      );
-    }),
-  );
 });
 
 const account: Shape = { of: "named", index: 0 };

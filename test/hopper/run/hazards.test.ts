@@ -460,7 +460,7 @@ const allowed: Readonly<Record<string, RegExp>> = {
   // Only messages of Juno's own errors, of a refused state, and of tests.
   "messages of the platform": /run\/(?:codec\/decode|tables\/state-bytes|run-tests)\.ts$/,
   "shifts and remainders":
-    /(?:run\/\w+\/(?:canonical|date-primitives|dictionary|guesses|heads|integer|journal|key-hash|packed|page-marks|read-scalars|row-index|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
+    /(?:run\/\w+\/(?:canonical|date-primitives|dictionary|guesses|heads|integer|journal|key-hash|packed|read-scalars|row-index|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
 };
 
 for (const [what, words] of Object.entries(unreachable)) {
