@@ -77,6 +77,8 @@ export type NodeFigures = {
   readonly batchesCut: number;
   readonly partsForwarded: number;
   readonly relays: number;
+  /** A node that lags may count a term as failed that the others count as a planned hand-over. */
+  readonly failedTerms: number;
 };
 
 export type FloodFigures = {
@@ -212,5 +214,6 @@ function figuresBetween(before: Reading, after: Reading): NodeFigures {
     batchesCut: growth(({ counters }) => counters.sender?.part),
     partsForwarded: growth(({ counters }) => counters.sender?.["parts passed on"]),
     relays: growth(({ counters }) => counters.sender?.relay),
+    failedTerms: growth(({ counters }) => counters.endedTerms?.failed),
   };
 }
