@@ -25,31 +25,38 @@ export const faultNames = [
 ] as const;
 export type Fault = (typeof faultNames)[number];
 
+/** The loads of `juno bench peers`, in its order. */
+export const peerLoadNames = ["clients", "steady", "demo-clients", "in-flight", "batches", "alone", "store"] as const;
+export type PeerLoadName = (typeof peerLoadNames)[number];
+
 /** The parts of `juno bench all`, in its order. */
 export const partNames = [
+  // The README's figures.
   "peers",
-  "check",
-  "against",
   "throughput",
-  "separate",
-  "smallbank",
-  "cores",
   "spread",
+  "contracts",
   "flood",
+  "host-sizes",
+  // The other figures of docs/performance.md.
+  "batches",
+  "smallbank",
+  "memory",
   "latency",
-  "sizes",
   "recovery",
   "faults",
   "regions",
-  "hopper",
-  "micro",
-  "hosts",
-  "host-sizes",
   "history",
+  "micro",
+  // These run only if they are asked for.
+  "check",
+  "against",
+  "separate",
+  "cores",
+  "sizes",
+  "hopper",
+  "hosts",
   "gas",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The pages describe only this version. `spread` covers `cores`; `check` and `gas` are for developers. */
-export const publishedParts: readonly PartName[] = partNames.filter(
-  (name) => !["cores", "against", "check", "gas"].includes(name),
-);
+export const publishedParts: readonly PartName[] = partNames.slice(0, partNames.indexOf("check"));

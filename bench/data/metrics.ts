@@ -5,6 +5,9 @@ export const validatorSeries = "one validator";
 /** The rate that the busiest sequential thread allows, at the end of a series. */
 export const ceilingMetric = "estimated ceiling";
 
+/** The time of all of a node's threads, divided by that of the busiest sequential one. */
+export const usableCoresMetric = "usable cores";
+
 export const victimMetric = "longest wait of the censored client";
 
 export const waitMetric = "longest wait of a command";

@@ -31,6 +31,7 @@ export type Use = Pick<SweepFlags, "threads" | "audit" | "otherClient"> & {
   readonly workload: Workload;
   readonly gateway?: boolean;
   readonly quietClient?: boolean;
+  readonly processors?: BenchClusterOptions["processors"];
   /** The keys and relays of a faulty member. */
   readonly faulty?: Pick<BenchClusterOptions, "spareClients" | "prepare">;
   /** The cluster gets `setSplit`. */
@@ -149,6 +150,7 @@ async function startCluster(
     down,
     layout,
     threads,
+    processors: use.processors,
     gateway,
     set,
     engine,

@@ -16,9 +16,11 @@ import { ownRoot } from "../data/installation.ts";
 import type { RunFile } from "../data/run-file.ts";
 import { ofMetric, type Summary } from "../data/series.ts";
 import { commitText, coresText, type Setup } from "../data/setup.ts";
-import { type Traits, variantTitle } from "../data/traits.ts";
+import { variantTitle } from "../data/traits.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
-import { leaderChangesOf, limitsOf } from "./findings.ts";
+import { leaderChangesOf } from "./findings.ts";
+import { coresHeadline, peersHeadline } from "./headlines.ts";
+import { latencyTable, rateTable, ratioTable } from "./peer-tables.ts";
 import { shown, shownWithSpread } from "./result-table.ts";
 import { runsTitle, workloadTitle } from "./titles.ts";
 
@@ -29,23 +31,17 @@ export const pages: readonly string[] = ["README.md", "docs/performance.md"].map
 
 /** The pictures that the pages show, with their questions. */
 export const publishedPictures: Readonly<Record<string, string>> = {
-  peers: "How does Juno compare with systems that tolerate only crashes?",
-  hosts: "How much do slow links cost?",
-  "host-sizes": "Throughput by cluster size, with a link for each node",
-  spread: "How much do more cores help one node?",
-  "spread-speed-up": "Speed-up of a node and the pool",
-  "spread-threads": "Which thread limits a node?",
   throughput: "How does throughput change with cluster size?",
-  separate: "Throughput by cluster size, with a process for each node",
-  "separate-costs": "Costs by cluster size",
-  smallbank: "SmallBank's throughput by cluster size",
+  spread: "How much do more cores help one node?",
+  "spread-threads": "Which thread limits a node under the demo?",
+  "contracts-threads": "Which thread limits a node under std/money?",
+  flood: "How do the leader's batches follow the load?",
+  "flood-effects": "Throughput, latency and memory",
+  "host-sizes": "Throughput by cluster size, with a link for each node",
   latency: "How does latency grow with throughput?",
   "latency-stages": "Where does a command's time go?",
   "latency-gateway": "How much latency does the gateway add?",
-  sizes: "Latency under load, by cluster size",
-  flood: "How do the leader's batches follow the load?",
-  "flood-effects": "Throughput, latency and memory",
-  recovery: "How long does a cluster pause when its leader fails or the network splits?",
+  recovery: "How long does a cluster pause when its leader fails?",
   faults: "How much of their rate do honest clients keep when a member is faulty?",
   regions: "How close is latency to what the distances allow?",
   micro: "How fast does each engine check signatures?",
@@ -54,21 +50,25 @@ export const publishedPictures: Readonly<Record<string, string>> = {
 /** Of tables, by their unit. */
 const captions: Readonly<Record<string, string>> = {
   s: "Seconds",
-  ms: "Milliseconds",
-  times: "Speed-up",
-  "1/s": "Signatures a second",
   "commands/s": "Commands a second",
-  "transfers/s": "Transfers a second",
-  "µs/command": "Microseconds for each command",
 };
 
-type Writers = Readonly<Record<string, (file: RunFile) => string>>;
+type Writers = Readonly<Record<string, (file: RunFile, folder: string) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
-  hosts: { elections },
+  peers: {
+    headline: peersHeadline,
+    ratios: ({ summary }) => markdownTable(ratioTable(summary)),
+    rates: ({ summary }) => markdownTable(rateTable(summary)),
+    steady: ({ summary }) => markdownTable(latencyTable(summary)),
+  },
+  batches: {
+    ratios: ({ summary }) => markdownTable(ratioTable(summary)),
+  },
+  contracts: { headline: (file, folder) => coresHeadline(readRun("spread", folder), file) },
+  memory: { layouts: (file) => variantTable(file, "layout", /^greatest memory/) },
   latency: { rates: latencyByRate },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
-  peers: { headline: peerHeadline, rates: peerRates, steady: peerLatencies },
 };
 
 if (import.meta.main) {
@@ -93,10 +93,7 @@ export function writePages(folder: string): string[] {
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
   const file = readRun(run, folder);
   if (file === undefined) {
-    const verb = ["faults", "separate", "sizes", "smallbank", "spread", "regions"].includes(run)
-      ? `all --only ${run}`
-      : run;
-    if (partNames.some((name) => name === run)) return `No run of \`juno bench ${verb}\` is published.`;
+    if (partNames.some((name) => name === run)) return `No run of \`juno bench all --only ${run}\` is published.`;
     throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
   if (file.errors.length > 0 && file.summary.length === 0) return remarks(file, undefined);
@@ -119,7 +116,7 @@ function blockOf(file: RunFile, block: string, folder: string): string {
   if (block === "conditions") return conditions(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "remarks") return remarks(file, readRun(publishedParts[0] ?? "", folder));
   const writer = ownBlocks[file.benchmark]?.[block];
-  if (writer !== undefined) return writer(file);
+  if (writer !== undefined) return writer(file, folder);
   const summaries = ofMetric(file.summary, block);
   if (summaries.length > 0) return metricTable(summaries);
   // An interrupted run may not have reached this metric.
@@ -157,14 +154,18 @@ function conditionSentences(file: RunFile): string[] {
   const sentences = [`Juno ran on Node.js ${node.slice(1)}, with the signature engine \`${engine}\`.`];
   if (syncMs !== undefined)
     sentences.push(`The quickest sync on ${storage} took less than ${Math.floor(syncMs) + 1} ms.`);
+  if (file.settings.etcd !== undefined)
+    sentences.push(
+      `etcd had version ${file.settings.etcd}${file.settings.postgres ? `, and PostgreSQL ${file.settings.postgres}` : ""}.`,
+    );
   if (file.settings.tcp !== undefined) sentences.push(`TCP's congestion control was \`${file.settings.tcp}\`.`);
   if (clusters.length === 0) return sentences;
   const leaders =
     changes === 0
       ? "No leader changed during a measurement."
       : `The leader changed ${changes === 1 ? "once" : `${changes} times`}.`;
-  // `recovery` replaces a leader in each run, and `hosts` has a block for its changes.
-  const isReported = ["recovery", "hosts"].includes(file.benchmark);
+  // It replaces a leader in each run.
+  const isReported = file.benchmark === "recovery";
   return [
     ...sentences,
     `The nodes had the layout ${new Intl.ListFormat("en-GB", { type: "disjunction" }).format(layouts)}.`,
@@ -180,21 +181,15 @@ function origin(setup: Setup): string {
 }
 
 function notesOn({ benchmark, settings, errors }: RunFile): string[] {
-  const longer = settings.headlineSeconds
-    ? `, or ${settings.headlineSeconds} for the three loads that the README shows`
-    : "";
+  const hasPicture = Object.keys(publishedPictures).some((name) => isOfRun(name, benchmark));
   const isTimed = settings.seconds && !settings.commands;
   return [
-    // Captions name the load.
-    ...(settings.workload === undefined || benchmark in publishedPictures
+    // Captions and tables name the load and the runs.
+    ...(settings.workload === undefined || hasPicture || settings.etcd !== undefined
       ? []
       : [`The load was ${settings.validatorLoad ?? workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(isTimed
-      ? [
-          `Each measurement lasted ${[settings.seconds, settings.secondsMax].filter(Boolean).join(" to ")} seconds${longer}.`,
-        ]
-      : []),
+    ...(isTimed && !hasPicture ? [`Each figure is from ${runsTitle(settings)}.`] : []),
     ...warningsOn({ settings, errors }),
   ];
 }
@@ -209,83 +204,13 @@ function warningsOn({ settings, errors }: Pick<RunFile, "settings" | "errors">):
 /** Links for a page in docs/. */
 function pictures(run: string, folder: string): string {
   return Object.entries(publishedPictures)
-    .filter(([name]) => [name, name.split("-")[0]].includes(run) && existsSync(join(folder, `${name}.svg`)))
+    .filter(([name]) => isOfRun(name, run) && existsSync(join(folder, `${name}.svg`)))
     .map(([name, question]) => `![${question}](benchmarks/${name}.svg)`)
     .join("\n");
 }
 
-/** The README's rows: the standard load, the load that suits Juno best, and latency at the lowest steady rate. */
-function peerHeadline({ summary, settings, setup: machine, errors }: RunFile): string {
-  const rates = ofMetric(summary, "rate");
-  const systems = [...new Set(rates.map(({ series }) => series))];
-  const lineOf = (figures: readonly Summary[], titleOf: (traits: Traits) => string): string[][] => {
-    const traits = figures[0]?.traits;
-    const cells = systems.map((system) => figures.find(({ series }) => series === system));
-    return traits === undefined ? [] : [[titleOf(traits), ...cells.map((cell) => (cell ? shown(cell.median) : "-"))]];
-  };
-  const table = markdownTable([
-    ["", ...systems.map(systemTitle)],
-    ...lineOf(
-      rates.filter(({ traits }) => traits?.workload === "money" && traits.rate === undefined),
-      ({ clients }) => `\`std/money\` transfers a second, ${clients} clients`,
-    ),
-    ...lineOf(
-      rates.filter(({ traits }) => traits?.inFlight !== undefined),
-      ({ inFlight }) => `demo transfers a second, one client, ${inFlight} requests in flight`,
-    ),
-    ...lineOf(
-      ofMetric(summary, "latency p50").filter(
-        ({ traits }) => traits?.workload === "money" && traits.rate !== undefined,
-      ),
-      ({ rate, clients }) => `median latency in ms, ${rate} \`std/money\` transfers a second, ${clients} clients`,
-    ),
-  ]);
-  const runs = runsTitle({ ...settings, seconds: settings.headlineSeconds ?? settings.seconds ?? 0 });
-  return `${table}\n\n${[`These are medians of ${runs}.`, origin(machine), ...warningsOn({ settings, errors })].join(" ")}`;
-}
-
-function systemTitle(system: string): string {
-  return system === "etcd" ? "etcd from Node" : system;
-}
-
-/** Each system's rate, with the range of its runs. */
-function peerRates(file: RunFile): string {
-  const { summary } = file;
-  const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
-  const systems = [...new Set(rates.map(({ series }) => series))];
-  const cell = (load: Summary["x"], system: string): string =>
-    shownWithSpread(rates.find(({ x, series }) => x === load && series === system));
-  const loads = [...new Set(rates.map(({ x }) => x))];
-  return markdownTable([
-    ["commands/s", ...systems.map(systemTitle), "Juno's limit"],
-    ...loads.map((load) => [
-      String(load),
-      ...systems.map((system) => cell(load, system)),
-      limitCell(file, `Juno, ${load}`),
-    ]),
-  ]);
-}
-
-/** Each system's median and p99 at the steady rates. */
-function peerLatencies({ summary }: RunFile): string {
-  const [medians, tails] = ["latency p50", "latency p99"].map((metric) =>
-    ofMetric(summary, metric).filter(({ traits }) => traits?.rate !== undefined),
-  );
-  if (medians?.[0] === undefined) return "This run has no steady rates.";
-  const systems = [...new Set(medians.map(({ series }) => series))];
-  const cell = (load: Summary["x"], system: string): string =>
-    [medians, tails]
-      .map((all) => shown(all?.find(({ x, series }) => x === load && series === system)?.median ?? 0))
-      .join(", ");
-  const loads = [...new Set(medians.map(({ x }) => x))];
-  return markdownTable([
-    ["median, p99 in ms", ...systems],
-    ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
-  ]);
-}
-
-function limitCell(file: RunFile, measurement: string): string {
-  return limitsOf(file).find(({ name }) => name === measurement)?.short ?? "-";
+function isOfRun(picture: string, run: string): boolean {
+  return picture === run || picture.startsWith(`${run}-`);
 }
 
 /** The run file has further percentiles. */
@@ -305,21 +230,6 @@ function latencyByRate({ summary }: RunFile): string {
     ["offered/s", "answered/s", ...new Set(latencies.map(({ series }) => `${series} (ms)`))],
     ...lines,
   ]);
-}
-
-function elections({ summary }: RunFile): string {
-  const counts = ofMetric(summary, "elections");
-  const places = counts
-    .filter(({ max }) => max > 0)
-    .map(({ x, min, max }) => `${min === max ? max : `${min} to ${max}`} at ${x}`);
-  if (places.length > 0) return `Elections of each cluster, including its warm-up: ${places.join("; ")}.`;
-  if (counts.length === 0) return "";
-  const handOvers = ofMetric(summary, "planned hand-overs").filter(({ max }) => max > 0);
-  const planned =
-    handOvers.length === 0
-      ? ""
-      : ` The leader changed by planned hand-overs at ${handOvers.map(({ x }) => x).join("; ")}.`;
-  return `None of these floods caused an election.${planned}`;
 }
 
 /** A line for each variant, and a column for each of these metrics. */

@@ -48,6 +48,8 @@ export type BenchClusterOptions = WithTraits & {
   readonly engine: EngineName;
   /** Verifying threads of each node; as `juno init` chooses unless given. */
   readonly threads?: number | undefined;
+  /** Each node starts the threads for contracts that it would have on a machine with so many. */
+  readonly processors?: number | undefined;
   /** 1 unless given. */
   readonly clients?: number;
   /** Further clients after these, which send no load. */
@@ -314,7 +316,7 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
     };
     const [name = "", ...neighbours] = namesOf(id);
     const ended = machine
-      .run(name, { settings, enter, checkout, neighbours })
+      .run(name, { settings, enter, checkout, neighbours, processors: options.processors })
       .then((reason) => onEnd(new Error(reason)), onEnd);
     for (const member of groupOf(id)) running.set(member, ended);
   };

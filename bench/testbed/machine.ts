@@ -25,6 +25,8 @@ type Start = {
   readonly checkout: string | undefined;
   /** Further nodes of its process. Its name stands for the process in `cpuMs`, `log` and `stop`. */
   readonly neighbours?: readonly string[];
+  /** The node takes the machine to have so many. */
+  readonly processors?: number | undefined;
 };
 
 /** The running totals of a node, and of all cores of its machine. */
@@ -73,10 +75,11 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
     return read.busy?.length && triesLeft > 1 ? freshStatus(name, triesLeft - 1) : read;
   };
   return {
-    run: async (name, { settings, enter, checkout, neighbours = [] }) => {
+    run: async (name, { settings, enter, checkout, neighbours = [], processors }) => {
       const log = join(dir, `${name}.log`);
       const configs = [name, ...neighbours].flatMap((node) => ["--config", join(dir, node, "config.toml")]);
-      const command = [...enter, process.execPath, junoEntry(checkout), "start", ...configs];
+      const preload = processors === undefined ? [] : ["--import", reportingProcessors(processors)];
+      const command = [...enter, process.execPath, ...preload, junoEntry(checkout), "start", ...configs];
       const child = spawnLogged([...command, ...settings.flatMap((one) => ["--set", one])], log);
       children.set(name, child);
       const [code, by] = await once(child, "exit");
@@ -95,6 +98,12 @@ export function machineAt(dir: string, signal: AbortSignal, children: Map<string
       if (child !== undefined) await endChild(child, by);
     },
   };
+}
+
+/** A module that makes Node.js report so many processors. Nodes have no setting for that, since more threads than cores only slow them. */
+function reportingProcessors(count: number): string {
+  const imports = 'import os from "node:os"; import { syncBuiltinESMExports } from "node:module";';
+  return `data:text/javascript,${imports} os.availableParallelism = () => ${count}; syncBuiltinESMExports();`;
 }
 
 /** Why a node or gateway has ended that the benchmark did not stop. They exit with 0 only if they were asked to stop. */

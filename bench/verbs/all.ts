@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { availableProcessors } from "../../config/available-processors.ts";
 import { type PartName, publishedParts } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
 import type { CommonFlags } from "../experiment/session.ts";
@@ -13,8 +14,8 @@ import type { Report } from "../report/report.ts";
 import { readNodeSettings } from "../testbed/node-settings.ts";
 import { againstBenchmark, comparisonFlags } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
-import { coresBenchmark, spreadBenchmark } from "./cores.ts";
-import { faultsBenchmark, floodBenchmark } from "./flood.ts";
+import { contractsBenchmark, coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { faultsBenchmark, floodBenchmark, memoryBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
@@ -22,7 +23,7 @@ import { runHosts } from "./hosts/run-hosts.ts";
 import { type HostsFlags, hostSizesReport, hostsReport } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
-import { peersBenchmark } from "./peers.ts";
+import { batchesBenchmark, peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
 import { allowsSharedProcesses } from "./refused-flags.ts";
 import { type Benchmark, outFolder, runBenchmark } from "./run-benchmark.ts";
@@ -34,11 +35,11 @@ export type AllFlags = CommonFlags & { readonly against?: string; readonly only?
 const seconds = 3;
 /** The fewest whose median ignores one disturbed run. */
 const runs = 3;
-/** Eight slices. A shared processor can stay slow for seconds, so with two slices a speed-up may be far above the ideal. */
-const speedUpSeconds = 12;
 
-/** `recovery` covers a leader that only stops, and the partition. */
-const memberFaults = ["equivocate", "forge", "censor", "noisy-validator", "noisy-client", "restart"] as const;
+/** A lie, censorship, noise and a restart. `recovery` covers a leader that only stops. */
+const memberFaults = ["equivocate", "censor", "noisy-client", "restart"] as const;
+/** The fewest with which a node starts all its threads for contracts. */
+const manyProcessors = 8;
 
 /** The parts that run without `--only`. */
 export function defaultParts(against: string | undefined): readonly PartName[] {
@@ -64,7 +65,7 @@ export async function all(context: Context, { against, only, ...flags }: AllFlag
     only === undefined,
   );
   if (only === undefined && !flags.quick)
-    context.process.stderr.write("Estimated duration of all parts: about two hours.\n");
+    context.process.stderr.write("Estimated duration of all parts: about an hour.\n");
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
   let areAllRefused = true;
@@ -111,36 +112,39 @@ function partsOf(
     ...(common.set ?? []).filter((text) => !text.startsWith(`${key}=`)),
     `${key}=${value}`,
   ];
+  const loneValidator = { nodes: 1, only: ["validator"], set: setting("threads.layout", "spread") } as const;
   const timed = { seconds: floodSeconds, runs };
   // 64 processes need too much memory.
   const mayShare = mayShareProcesses(common.set ?? [], context.process.env);
   const continents = join(packageRoot, "examples", "regions", "continents.toml");
   const smallbank = join(packageRoot, "examples", "workload", "smallbank.mjs");
   return {
-    peers: part(peersBenchmark, common, { seconds, headlineSeconds: floodSeconds, runs }),
+    peers: part(peersBenchmark, { ...common, only: ["clients", "steady", "in-flight"] }, { rates: [500] }),
+    batches: part(batchesBenchmark, { ...common, only: ["batches"] }),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against: against === undefined ? async () => true : part(againstBenchmark, comparisonFlags(onFour, against)),
     hosts: hostsPart(hostsReport, { ...demo, nodes: [4] }, { seconds, runs }),
     "host-sizes": hostsPart(
       hostSizesReport,
       // With shorter timeouts, the copies of late commands take much of each link.
-      { ...demo, nodes: [4, 7, 10, 16], set: setting("consensus.timeoutScale", "4") },
+      { ...demo, nodes: [4, 7, 10], set: setting("consensus.timeoutScale", "4") },
       { seconds: floodSeconds, runs, warmUp: 12 },
     ),
     cores: part(coresBenchmark, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
-    spread: part(
-      spreadBenchmark,
-      { ...demo, nodes: 4, only: ["validator", "pool"], set: setting("threads.layout", "spread") },
-      { seconds: speedUpSeconds },
+    spread: part(spreadBenchmark, { ...demo, ...loneValidator }),
+    contracts: part(
+      contractsBenchmark,
+      { ...common, ...loneValidator, processors: manyProcessors },
+      { cores: [Math.min(manyProcessors, availableProcessors())] },
     ),
     throughput: mayShare
-      ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 8, 16, 32, 64] })
-      : part(throughputBenchmark, demo, { ...timed, nodes: [4, 8, 16, 32] }),
+      ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 16, 64] })
+      : part(throughputBenchmark, demo, { ...timed, nodes: [4, 16, 32] }),
     separate: part(separateBenchmark, demo, { ...timed, nodes: [4, 8, 12, 16, 20] }),
     smallbank: part(
       smallbankBenchmark,
-      { ...common, workload: smallbank, ...(mayShare && { processes: "auto" }) },
-      { accounts: 10_000, keys: 16, nodes: [4, 8, 16], seconds: 5, runs },
+      { ...common, workload: smallbank },
+      { accounts: 10_000, keys: 16, nodes: [4], seconds: 5, runs },
     ),
     latency: part(
       latencyBenchmark,
@@ -154,12 +158,17 @@ function partsOf(
     ),
     flood: part(
       floodBenchmark,
-      { ...demo, open: [1, 8, 64, 512, 4096], batched: false, every: 500 },
+      { ...demo, open: [1, 64, 4096], batched: false, every: 500 },
       { seconds: floodSeconds, runs },
+    ),
+    memory: part(
+      memoryBenchmark,
+      { ...common, nodes: [1], batched: false, every: 2000, set: setting("threads.layout", "single,spread") },
+      { seconds: 30, runs: 1, warmUp: 0 },
     ),
     recovery: part(
       recoveryBenchmark,
-      { ...common, rate: 500, fault: (["kill", "freeze", "partition"] as const).filter(isPossibleHere) },
+      { ...common, rate: 500, fault: (["kill", "freeze"] as const).filter(isPossibleHere) },
       { runs },
     ),
     faults: part(faultsBenchmark, { ...demo, open: [256], batched: false, every: 500, fault: memberFaults }, { runs }),

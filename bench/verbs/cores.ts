@@ -44,22 +44,30 @@ export type CoresFlags = CommonFlags &
     readonly cores?: readonly number[];
     readonly only?: readonly CoresPart[];
     readonly audit?: boolean;
+    readonly processors?: number;
   };
 
 export const coresBenchmark: Benchmark<CoresFlags> = {
   name: "cores",
-  headline: /^(rate|speed-up)$/,
+  headline: /^(rate|speed-up|usable cores)$/,
   shownSummary: withSpeedUpsOfMedians,
   measure,
   pictures,
 };
 
 /** `juno bench all` saves the run with `shortCoresFlags` under this name. */
-export const spreadBenchmark: Benchmark<CoresFlags> = {
-  ...coresBenchmark,
-  name: "spread",
-  pictures: (file) => pictures(file).map((drawn) => ({ ...drawn, name: drawn.name.replace("cores", "spread") })),
-};
+export const spreadBenchmark: Benchmark<CoresFlags> = renamed("spread");
+
+/** `juno bench all` saves its run of std/money, with the threads of a larger machine, under this name. */
+export const contractsBenchmark: Benchmark<CoresFlags> = renamed("contracts");
+
+function renamed(name: string): Benchmark<CoresFlags> {
+  return {
+    ...coresBenchmark,
+    name,
+    pictures: (file) => pictures(file).map((drawn) => ({ ...drawn, name: drawn.name.replace("cores", name) })),
+  };
+}
 
 async function measure(flags: CoresFlags, session: Session): Promise<Measured> {
   const usable = usableProcessors();
@@ -137,6 +145,7 @@ function runSettingsOf(plan: Plan, session: Session): Settings {
     cores: counts,
     ...(physicalCores < used.length && { physicalCores }),
     varied: xNameOf(plan),
+    ...(flags.processors && { processors: flags.processors }),
     only,
     runs,
     ...(skipsCheckpoints && { checkpoints: "skipped" }),

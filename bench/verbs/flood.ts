@@ -53,6 +53,9 @@ export const floodBenchmark: Benchmark<FloodFlags> = {
 /** `juno bench all` saves its flood with faults under this name, next to the one without. */
 export const faultsBenchmark: Benchmark<FloodFlags> = { ...floodBenchmark, name: "faults" };
 
+/** `juno bench all` saves its flood of a lone validator in two layouts under this name. */
+export const memoryBenchmark: Benchmark<FloodFlags> = { ...floodBenchmark, name: "memory", pictures: () => [] };
+
 async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   if (flags.fault !== undefined) return floodUnderFaults(flags, flags.fault, session);
   const { every } = flags;

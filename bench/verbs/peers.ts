@@ -1,11 +1,13 @@
 /**
  * `juno bench peers`: Juno next to etcd, which replicates a log by Raft too, but tolerates crashes only, and to PostgreSQL with two standbys.
- * They run at the same time and get the same loads in turn, from the same driver, so that load from other processes affects both alike.
+ * They get one load at a time, in short turns from the same driver. Each turn gives a ratio, in which the machine's changing speed cancels.
  */
 
 import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
+import { Stop } from "../../cli/stop.ts";
+import { type PeerLoadName, peerLoadNames } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
 import { createJournal } from "../data/journal.ts";
 import type { Measured, RunFile } from "../data/run-file.ts";
@@ -13,15 +15,15 @@ import { type Figure, ofMetric, type Row } from "../data/series.ts";
 import { nameOf, type Traits } from "../data/traits.ts";
 import { runExperiment } from "../experiment/run-experiment.ts";
 import type { CommonFlags, Session } from "../experiment/session.ts";
-import type { Treatment, TreatmentPlan } from "../experiment/treatment.ts";
+import type { Treatment } from "../experiment/treatment.ts";
 import type { WorkloadFlags } from "../load/load-flags.ts";
-import { floodSeconds, warmUpCommands } from "../load/measure-flood.ts";
 import { demoOf, settingsOf, type Workload, workloadOf } from "../load/workloads.ts";
 import { dotPanel, type Picture, picture } from "../report/charts.ts";
+import { peerTables, ratioMetric } from "../report/peer-tables.ts";
 import { runsTitle } from "../report/titles.ts";
 import { findEtcd } from "../testbed/peers/etcd-cluster.ts";
 import { hasH2load } from "../testbed/peers/h2load.ts";
-import { findPostgres } from "../testbed/peers/postgres-cluster.ts";
+import { findPostgres, type Postgres } from "../testbed/peers/postgres-cluster.ts";
 import {
   byH2load,
   measures,
@@ -29,30 +31,31 @@ import {
   type PeerLoad,
   type PeersSubject,
   type Systems,
-  shareSystems,
+  systemsByWorkload,
   valueLength,
 } from "./peers/systems.ts";
 import { type Benchmark, runBenchmark } from "./run-benchmark.ts";
 
 export type PeersFlags = CommonFlags &
-  WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };
+  WorkloadFlags & {
+    readonly seconds?: number;
+    readonly rates?: readonly number[];
+    readonly only?: readonly PeerLoadName[];
+  };
 
-/** For `bench all`: `headlineSeconds` replaces `seconds` in the loads that the README shows. */
-type PeersOptions = PeersFlags & { readonly headlineSeconds?: number };
-
-/** In each run, a system gets a load for `leadInSeconds` unmeasured, and then for `seconds`. */
-const full = { runs: 3, leadInSeconds: 3, rates: [500, 1000], seconds: floodSeconds };
-const quick = { runs: 2, leadInSeconds: 0, rates: [100], seconds: 0.5 };
-type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[]; readonly headlineSeconds?: number };
+/**
+ * In each run, a system gets a load for `leadInSeconds` unmeasured, and then for `seconds`. After another system's turn, it is a quarter
+ * slower for about two seconds. In the first run, V8 also has to compile its client.
+ */
+const full = { runs: 5, firstLeadInSeconds: 5, leadInSeconds: 2, rates: [500, 1000], seconds: 5 };
+const quick = { runs: 2, firstLeadInSeconds: 0, leadInSeconds: 0, rates: [100], seconds: 0.5 };
 
 type SystemName = keyof typeof measures;
 
-export const peersBenchmark: Benchmark<PeersOptions> = {
-  name: "peers",
-  headline: /^(rate|latency p50)$/,
-  measure,
-  pictures,
-};
+export const peersBenchmark: Benchmark<PeersFlags> = { name: "peers", headline: peerTables, measure, pictures };
+
+/** `juno bench all` saves its run of the load `batches` under this name. */
+export const batchesBenchmark: Benchmark<PeersFlags> = { ...peersBenchmark, name: "batches" };
 
 /** Runs the benchmark; without etcd, says how to install it. */
 export async function peers(context: Context, flags: PeersFlags): Promise<void> {
@@ -61,7 +64,7 @@ export async function peers(context: Context, flags: PeersFlags): Promise<void> 
   else fail(context, exitCodes.usage, `peers: ${etcd.reason}`);
 }
 
-async function measure(flags: PeersOptions, session: Session): Promise<Measured | undefined> {
+async function measure(flags: PeersFlags, session: Session): Promise<Measured | undefined> {
   const version = findEtcd();
   if (!version.ok) {
     session.say(`peers: skipped, since ${version.reason}`);
@@ -75,29 +78,34 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
     runs: flags.runs ?? base.runs,
     seconds: flags.seconds ?? base.seconds,
     rates: flags.rates ?? base.rates,
-    ...(flags.headlineSeconds && { headlineSeconds: flags.headlineSeconds }),
   };
   const { keys } = workloadOf({ ...flags, workload: "money" });
   const workload = workloadOf({ ...flags, keys });
   const found = findPostgres();
   if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
   const postgres = found.ok ? found.value : undefined;
-  const loads = loadsOf(workload, flags.workload === undefined, sizes.rates);
-  await using shared = shareSystems(loads, postgres, session);
+  const { only = peerLoadNames } = flags;
+  const loads = loadsOf(workload, flags.workload === undefined, sizes.rates).filter(({ name }) => only.includes(name));
+  if (loads.length === 0) throw new Stop("--workload has only the loads clients and steady; leave it or --only out");
+  // A connection runs one transaction at a time. So for PostgreSQL, the load `in-flight` would only repeat the load `clients`.
+  const postgresFor = ({ name }: PeerLoad): Postgres | undefined => (name === "in-flight" ? undefined : postgres);
+  await using current = systemsByWorkload(session);
   const rows = session.keptRows();
   const treatments = loads.map((load, place): Treatment<PeersSubject> => {
-    const names = systemsFor(load, postgres !== undefined);
-    const seconds = (load.isHeadline ? sizes.headlineSeconds : undefined) ?? sizes.seconds;
+    const names = systemsFor(load, postgresFor(load) !== undefined);
+    // A steady rate would take minutes to warm Juno up, so a flood of its workload does that.
+    const needsWarmUp = !flags.quick && load.workload !== loads[place - 1]?.workload;
     return {
       variant: { traits: load.traits, nodes: members, set: session.set },
       workload: load.workload,
       lifetime: "external",
-      start: () => shared.subjectOf(load),
-      isSkipped: shared.hasFailed,
-      ...(flags.quick ? { floods: [] } : warmUpOf(load, place === 0)),
-      turnSeconds: names.length * (sizes.leadInSeconds + seconds),
+      block: nameOf(load.traits),
+      start: () => current.subjectOf(load, postgresFor(load)),
+      floods: needsWarmUp ? [{ batched: true, open: load.open, batch: load.perMessage }] : [],
+      turnSeconds: names.length * (sizes.leadInSeconds + sizes.seconds),
       measure: async ({ systems }, run) => {
-        const figures = await measureEach(names, systems, load, { ...sizes, seconds }, session);
+        const leadInSeconds = run === 1 ? sizes.firstLeadInSeconds : sizes.leadInSeconds;
+        const figures = await measureEach(names, systems, load, { ...sizes, leadInSeconds }, session);
         rows.push(...rowsOf(run, load, figures));
         const rates = [...figures].map(([name, [rate]]) => `${name} ${Math.round(rate?.[2] ?? 0)}/s`);
         session.say(`run ${run} of ${sizes.runs}, ${nameOf(load.traits)}: ${rates.join("; ")}`);
@@ -107,22 +115,13 @@ async function measure(flags: PeersOptions, session: Session): Promise<Measured 
   const settings = {
     ...settingsOf(workload),
     ...sizes,
+    ...(flags.only && { only }),
     nodes: members,
     etcd: version.value,
     ...(postgres && { postgres: postgres.version }),
   };
   const measured = await runExperiment({ settings, treatments, runs: sizes.runs, warmUp: "steady" }, session);
   return { ...measured, notes: postgres ? [...notes, postgresNote] : notes };
-}
-
-/** Warms each of Juno's clusters once. The other systems are compiled ahead of time, and need only the lead-in of each load. */
-function warmUpOf(
-  { open, perMessage, workload }: PeerLoad,
-  isFirst: boolean,
-): Pick<TreatmentPlan, "floods" | "warmUp"> {
-  // The demo's batches have code of their own, which a lead-in would leave cold.
-  if (perMessage > 1) return { floods: [{ batched: true }], warmUp: { count: warmUpCommands } };
-  return { floods: isFirst || workload.application !== undefined ? [{ batched: false, open }] : [] };
 }
 
 function systemsFor({ perMessage, traits }: PeerLoad, hasPostgres: boolean): SystemName[] {
@@ -136,12 +135,11 @@ async function measureEach(
   names: readonly SystemName[],
   systems: Systems,
   load: PeerLoad,
-  { leadInSeconds, seconds }: Pick<Sizes, "leadInSeconds" | "seconds">,
+  { leadInSeconds, seconds }: Pick<typeof full, "leadInSeconds" | "seconds">,
   { random, journal }: Session,
 ): Promise<Map<SystemName, readonly Figure[]>> {
   const figures = new Map(names.map((name): [SystemName, readonly Figure[]] => [name, []]));
   for (const name of random.shuffled(names)) {
-    // After a change of the load, V8 compiles other paths, in the nodes and in every system's client.
     if (leadInSeconds > 0) await measures[name](systems, load, leadInSeconds, createJournal());
     figures.set(name, await measures[name](systems, load, seconds, journal));
   }
@@ -163,43 +161,47 @@ const postgresNote =
 const notes = [
   "etcd tolerates crash faults only, and checks no client's signature; each member syncs its log.",
   "Juno tolerates Byzantine faults: every node checks every client's signature and syncs its log, and the client waits for f+1 equal signed answers.",
-  "all systems ran at the same time and got the same loads in turn, in commands of the same size; ratios are of neighbouring runs.",
+  "each load had new, warm systems, which got commands of the same size in turns; a ratio is the median of the turns' ratios.",
   "the clients are one Node process on the same processors, so its own time limits the rates too; h2load takes less, and puts one key.",
 ];
 
-/** The workload from all keys, as a flood and at steady rates. `withOthers` adds the demo from all keys and from one, and a store. */
+/**
+ * The workload from all keys, as a flood and then at steady rates. `withOthers` adds the demo from all keys and from one, and a store.
+ * Only the steady rates share a workload, and so their systems, with the load before them.
+ */
 function loadsOf(workload: Workload, withOthers: boolean, rates: readonly number[]): PeerLoad[] {
   const { keys } = workload;
-  const fromAll = (of: Workload, name = of.name): PeerLoad => ({
-    traits: { workload: name, clients: keys },
+  const fromAll = (name: PeerLoadName, of: Workload, title = of.name): PeerLoad => ({
+    name,
+    traits: { workload: title, clients: keys },
     workload: of,
     open: keys,
     perMessage: 1,
   });
-  const first = { ...fromAll(workload), isHeadline: workload.name === "money" };
-  const steady = rates.map((rate, place) => ({ ...first, traits: { ...first.traits, rate }, isHeadline: place === 0 }));
+  const first = fromAll("clients", workload);
+  const steady = rates.map((rate): PeerLoad => ({ ...first, name: "steady", traits: { ...first.traits, rate } }));
   if (!withOthers) return [first, ...steady];
-  const oneClient = demoOf(1);
-  const fromOne = (traits: Traits, open: number, perMessage = 1): PeerLoad => ({
+  const fromOne = (name: PeerLoadName, traits: Traits, open: number, perMessage = 1): PeerLoad => ({
+    name,
     traits: { workload: "demo", clients: 1, ...traits },
-    workload: oneClient,
+    workload: demoOf(1),
     open,
     perMessage,
   });
   return [
     first,
-    fromAll(demoOf(keys)),
-    { ...fromOne({ inFlight: 256 }, 256), isHeadline: true },
-    // 128 puts are the most that etcd takes in a transaction by default.
-    fromOne({ batch: 128 }, 32, 128),
-    fromOne({ isAlone: true }, 1),
-    fromAll(writesOf(keys), "key-value store"),
     ...steady,
+    fromAll("demo-clients", demoOf(keys)),
+    fromOne("in-flight", { inFlight: 256 }, 256),
+    // 128 puts are the most that etcd takes in a transaction by default.
+    fromOne("batches", { batch: 128 }, 32, 128),
+    fromOne("alone", { isAlone: true }, 1),
+    fromAll("store", writesOf(keys), "key-value store"),
   ];
 }
 
 /** The figures of each system, and for the others their ratios to Juno's. */
-function rowsOf(run: number, { traits }: PeerLoad, all: ReadonlyMap<SystemName, readonly Figure[]>): Row[] {
+export function rowsOf(run: number, { traits }: PeerLoad, all: ReadonlyMap<SystemName, readonly Figure[]>): Row[] {
   return [...all].flatMap(([system, figures]) =>
     figures.flatMap(([metric, unit, value], i): Row[] => {
       const own = {
@@ -214,12 +216,12 @@ function rowsOf(run: number, { traits }: PeerLoad, all: ReadonlyMap<SystemName, 
       };
       if (system === "Juno") return [own];
       const ratio = (all.get("Juno")?.[i]?.[2] ?? Number.NaN) / value;
-      return [own, { ...own, series: metric, metric: `Juno / ${system}`, unit: "times", value: ratio }];
+      return [own, { ...own, series: metric, metric: ratioMetric(system), unit: "times", value: ratio }];
     }),
   );
 }
 
-function pictures({ setup, settings, summary }: RunFile): Picture[] {
+function pictures({ benchmark, setup, settings, summary }: RunFile): Picture[] {
   const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
   const heading = {
     question: "How does Juno compare with systems that tolerate only crashes?",
@@ -227,7 +229,7 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   };
   return [
     {
-      ...picture("peers", setup, heading, [dotPanel("", rates)]),
+      ...picture(benchmark, setup, heading, [dotPanel("", rates)]),
       labelOf: ({ name }) => `"${name.replace("Juno, ", "")}"`,
     },
   ];

@@ -32,17 +32,17 @@ import { workloadTitle } from "../report/titles.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
 import { clusterReport } from "./cluster.ts";
-import { coresBenchmark, spreadBenchmark } from "./cores.ts";
+import { contractsBenchmark, coresBenchmark, spreadBenchmark } from "./cores.ts";
 import { hasShares } from "./faults/share-report.ts";
 import { firstBenchmark } from "./first.ts";
-import { faultsBenchmark, floodBenchmark } from "./flood.ts";
+import { faultsBenchmark, floodBenchmark, memoryBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostSizesReport, hostsReport } from "./hosts.ts";
 import { latencyBenchmark, regionsBenchmark, sizesBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
-import { peersBenchmark } from "./peers.ts";
+import { batchesBenchmark, peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
 import { outFolder, requireWritable } from "./run-benchmark.ts";
 import { scalingReport } from "./scaling-report.ts";
@@ -53,6 +53,8 @@ export type PlotFlags = { readonly out?: string };
 const reports: readonly Report[] = [
   clusterReport,
   againstBenchmark,
+  batchesBenchmark,
+  contractsBenchmark,
   coresBenchmark,
   faultsBenchmark,
   firstBenchmark,
@@ -63,6 +65,7 @@ const reports: readonly Report[] = [
   hostsReport,
   hostSizesReport,
   latencyBenchmark,
+  memoryBenchmark,
   microBenchmark,
   peersBenchmark,
   recoveryBenchmark,

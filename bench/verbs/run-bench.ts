@@ -6,7 +6,7 @@ import type { Context } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { textOf, wholeNumberIn } from "../../cli/flags.ts";
 import { junoVersion } from "../../config/version.ts";
-import { partNames } from "../data/axes.ts";
+import { partNames, peerLoadNames } from "../data/axes.ts";
 import type { AgainstFlags } from "./against.ts";
 import type { AllFlags } from "./all.ts";
 import type { BooksBenchFlags } from "./books.ts";
@@ -153,14 +153,18 @@ const peersCommand: Command<Context> = buildCommand<PeersFlags, [], Context>({
         brief: "Only this load from many keys (money, the demo, and the demo from one key)",
       },
       keys: { ...workloadFlags.keys, brief: "Clients of Juno, and connections to the others (256)" },
-      seconds: secondsFlag("Seconds of each load (10)"),
+      only: namesFlag("Only these loads", peerLoadNames),
+      seconds: secondsFlag("Seconds of each turn (5)"),
       rates: listFlag("Steady commands per second (500,1000)", 1, 1_000_000),
       ...nodeFlags,
+      runs: { ...nodeFlags.runs, brief: "Turns of each system for each load (5)" },
     },
   },
   docs: {
     brief: "Juno next to etcd, and to PostgreSQL if it is installed, with the same loads in turn",
-    customUsage: [{ input: "--runs 5", brief: "needs etcd on PATH (Debian: apt-get install etcd-server)" }],
+    customUsage: [
+      { input: "--only clients,steady", brief: "needs etcd on PATH (Debian: apt-get install etcd-server)" },
+    ],
   },
 });
 

@@ -6,6 +6,9 @@ import { publishedParts } from "../../bench/data/axes.ts";
 import { type RunFile, writeRunFile } from "../../bench/data/run-file.ts";
 import { fillBlocks, markdownTable } from "../../bench/report/figure-blocks.ts";
 import { pages, publishedFolder, writeBlock, writePages } from "../../bench/report/write-pages.ts";
+import { byThread } from "../../bench/testbed/thread-times.ts";
+import { threadRows } from "../../bench/verbs/cores/figures.ts";
+import { rowsOf } from "../../bench/verbs/peers.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const fix = "the page differs from the run files in docs/benchmarks: npm run bench:pages";
@@ -42,6 +45,12 @@ test("the pages show every published picture and every part of bench all", (t) =
   );
 });
 
+test("bench all measures the README's figures first", (t) => {
+  const readme = readFileSync(pages[0] ?? "", "utf8");
+  const shown = new Set(Array.from(readme.matchAll(/(?:figures: |benchmarks\/)([\w-]+)/g), ([, name]) => name));
+  t.deepEqual([...shown].sort(), publishedParts.slice(0, shown.size).sort());
+});
+
 test("the README's commands have the loads of its pictures, and sizes that they show", (t) => {
   const readme = readFileSync(pages[0] ?? "", "utf8");
   const commands = [...readme.matchAll(/^\S+ bench (?:flood|throughput|hosts|cores) (.*)/gm)].map(([, flags]) => flags);
@@ -56,7 +65,7 @@ test("the README's commands have the loads of its pictures, and sizes that they 
 test("a quick run and a failed group are marked; a part without a run says so", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  t.is(writeBlock("check", "remarks", folder), "No run of `juno bench check` is published.");
+  t.is(writeBlock("check", "remarks", folder), "No run of `juno bench all --only check` is published.");
   const same = { series: "", xName: "", x: "", run: 1, unit: "times" };
   const rows = [
     { ...same, metric: "batched / one at a time", value: 99 },
@@ -94,17 +103,64 @@ test("pages name TCP's congestion control only if the run has recorded it", (t) 
   t.notRegex(writeBlock("hosts", "conditions", folder), /congestion/);
 });
 
-test("pages show no table of zeros, and leave out what an interrupted run lacks", (t) => {
+test("pages leave out what an interrupted run lacks", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const row = { series: "", xName: "links", x: "slow", run: 1, metric: "elections", unit: "terms", value: 0 };
-  writeRunFile(folder, sampleRun("hosts", { rows: [row] }));
-  t.is(writeBlock("hosts", "elections", folder), "None of these floods caused an election.");
-  const rows = [row, { ...row, run: 2, value: 2 }];
-  writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
-  t.regex(writeBlock("hosts", "elections", folder), /: 0 to 2 at slow\.$/);
-  t.regex(writeBlock("hosts", "elections", folder), /including its warm-up/);
+  const save = (name) => writeRunFile(folder, sampleRun(name, { rows: [row], errors: ["interrupted"] }));
+  save("hosts");
   t.regex(writeBlock("hosts", "rate + remarks", folder), /^Measured .*Incomplete: interrupted/);
+  for (const name of ["peers", "contracts"]) {
+    save(name);
+    t.is(writeBlock(name, "headline", folder), "This run lacks the figures for a summary.");
+  }
+});
+
+test("a ratio to a peer is the median of the turns' ratios, and not the ratio of the medians", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const rowsOfLoad = (traits, metric, turns) =>
+    turns.flatMap(([juno, etcd], place) =>
+      rowsOf(
+        place + 1,
+        { traits },
+        new Map([
+          ["Juno", [[metric, "", juno]]],
+          ["etcd", [[metric, "", etcd]]],
+        ]),
+      ),
+    );
+  const money = { workload: "money", clients: 256 };
+  const drifting = [
+    [3952, 3516],
+    [4895, 5360],
+    [7143, 5807],
+  ];
+  const rows = [
+    ...rowsOfLoad(money, "rate", [[2049, 4098]]),
+    ...rowsOfLoad({ ...money, rate: 500 }, "latency p50", [[24.4, 2]]),
+    ...rowsOfLoad({ workload: "demo", clients: 1, inFlight: 256 }, "rate", drifting),
+  ];
+  writeRunFile(folder, sampleRun("peers", { rows, settings: { nodes: 4 } }));
+  t.deepEqual(writeBlock("peers", "ratios", folder).split("\n").slice(2), [
+    "| std/money, 256 clients: commands a second | 2,049 | 0.50 |",
+    "| demo, one client, 256 requests in flight: commands a second | 4,895 | 1.12 (0.91 to 1.23) |",
+    "| std/money, 256 clients, steady 500/s: median latency in ms | 24.4 | 12.2 |",
+  ]);
+  t.regex(writeBlock("peers", "headline", folder), /4,900 of the demo.* 2,000 transfers.* 1\.1 and 0\.5 times.*24 ms/);
+});
+
+test("the cores that a node can use follow from its busiest sequential thread", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const save = (name, us) =>
+    writeRunFile(
+      folder,
+      sampleRun(name, { rows: threadRows({ series: "", run: 1 }, { ...byThread(() => 0), ...us }, 1) }),
+    );
+  save("spread", { applier: 10, consensus: 5, verifier: 25 });
+  save("contracts", { applier: 5, receiver: 10, ahead: 40, verifier: 15 });
+  t.regex(writeBlock("contracts", "headline", folder), /about 4 cores for the demo, and 7 for `std\/money`/);
 });
 
 test("a rate that was not sustained is marked, next to the answered rate", (t) => {

@@ -11,11 +11,12 @@ import type { Report } from "../../bench/report/report.ts";
 import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { coresBenchmark } from "../../bench/verbs/cores.ts";
 import { faultsBenchmark, floodBenchmark } from "../../bench/verbs/flood.ts";
-import { hostsReport } from "../../bench/verbs/hosts.ts";
+import { hostSizesReport, hostsReport } from "../../bench/verbs/hosts.ts";
 import { latencyBenchmark, sizesBenchmark } from "../../bench/verbs/latency.ts";
 import { peersBenchmark } from "../../bench/verbs/peers.ts";
 import { recoveryBenchmark } from "../../bench/verbs/recovery.ts";
 import { separateBenchmark } from "../../bench/verbs/throughput.ts";
+import { savedRun } from "./saved-run.ts";
 
 const backwards = (label: string): string => [...label].reverse().join("");
 
@@ -48,17 +49,18 @@ function decisionsOf(run: RunFile, { pictures }: Report): object {
 const published = [
   floodBenchmark,
   faultsBenchmark,
-  hostsReport,
   latencyBenchmark,
-  sizesBenchmark,
   peersBenchmark,
   recoveryBenchmark,
-  separateBenchmark,
-].map((report): [string, Report] => [join(publishedFolder, `${report.name}.json`), report]);
+  hostSizesReport,
+].map((report): [RunFile, Report] => [mustHave(readRun(join(publishedFolder, `${report.name}.json`))), report]);
+const saved = [hostsReport, sizesBenchmark, separateBenchmark].map(
+  (report) => [savedRun(report.name), report] as const,
+);
+const ofLayouts = [mustHave(readRun("test/bench/run-of-layouts.json")), coresBenchmark] as const;
 
-for (const [path, report] of [...published, ["test/bench/run-of-layouts.json", coresBenchmark] as const])
+for (const [run, report] of [...published, ...saved, ofLayouts])
   test(`other labels change no finding and no point of a picture: ${report.name}`, (t) => {
-    const run = mustHave(readRun(path));
     t.notDeepEqual(reworded(run).summary, run.summary);
     t.deepEqual(decisionsOf(reworded(run), report), decisionsOf(run, report));
   });

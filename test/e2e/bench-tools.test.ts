@@ -34,6 +34,7 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
       .map((load) => `Juno, ${load}`)
       .sort(),
   );
+  t.is(conditions?.clusters.length, loadCount - 1, "only the steady rate shares its cluster with another load");
   t.true(loads.has("key-value store, 2 clients"));
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
@@ -50,6 +51,9 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
 withPostgres("peers: PostgreSQL (needs apt-get install etcd-server postgresql)", async (t) => {
   const byLoad = Map.groupBy((await peers(t)).rows, ({ x }) => x);
   t.is(byLoad.size, loadCount);
+  const inFlight = "demo, one client, 256 requests in flight";
+  t.false(byLoad.get(inFlight)?.some(({ series }) => series === "PostgreSQL"));
+  byLoad.delete(inFlight);
   for (const own of byLoad.values())
     for (const metric of metrics)
       isNear(t, oneOf(own, "Juno / PostgreSQL", metric), oneOf(own, metric, "Juno") / oneOf(own, metric, "PostgreSQL"));

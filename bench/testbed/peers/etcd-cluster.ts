@@ -50,7 +50,8 @@ export async function startEtcdCluster(size: number, given: AbortSignal): Promis
   const stop = async (): Promise<void> => {
     isStopping = true;
     for (const { session } of members) session?.destroy();
-    await Promise.all(members.map((member) => endChild(member.process)));
+    // After SIGTERM, the leader would try for seconds to hand its term over.
+    await Promise.all(members.map((member) => endChild(member.process, "SIGKILL")));
     rmSync(dir, { recursive: true, force: true });
   };
   try {

@@ -1,6 +1,6 @@
 /** The rows and notes of `juno bench cores`. */
 
-import { validatorSeries } from "../../data/metrics.ts";
+import { usableCoresMetric, validatorSeries } from "../../data/metrics.ts";
 import { ofMetric, type Row, type Summary, summarize } from "../../data/series.ts";
 import type { WithTraits } from "../../data/traits.ts";
 import { serialThreads, type ThreadTimes, threadNames } from "../../testbed/thread-times.ts";
@@ -19,16 +19,24 @@ const noiseShare = 0.05;
 const commandCostMetric = "CPU per command";
 const signatureCostMetric = "CPU per signature";
 
-/** Each thread's time for a command, its share of all threads' time, and the rate that the busiest serial one allows. */
+/** Each thread's time for a command, its share of all threads' time, and the rate and the cores that the busiest serial one allows. */
 export function threadRows(same: Pick<Row, "series" | "traits" | "run">, us: ThreadTimes, commands: number): Row[] {
   const total = threadNames.reduce((sum, name) => sum + us[name], 0);
-  const ceiling = (1e6 * commands) / Math.max(...serialThreads.map((name) => us[name]));
+  const busiestUs = Math.max(...serialThreads.map((name) => us[name]));
   return [
     ...threadNames.flatMap((x) => [
       { ...same, xName: "thread", x, metric: threadMetric, unit: "µs/command", value: us[x] / commands },
       { ...same, xName: "thread", x, metric: shareMetric, unit: "%", value: (100 * us[x]) / total },
     ]),
-    { ...same, xName: "layout", x: "spread", metric: "ceiling", unit: "commands/s", value: ceiling },
+    {
+      ...same,
+      xName: "layout",
+      x: "spread",
+      metric: "ceiling",
+      unit: "commands/s",
+      value: (1e6 * commands) / busiestUs,
+    },
+    { ...same, xName: "layout", x: "spread", metric: usableCoresMetric, unit: "cores", value: total / busiestUs },
   ];
 }
 

@@ -1,6 +1,6 @@
 /** The pictures of `juno bench cores`: lines on logarithmic axes, or bars if there are only two counts. */
 
-import { ceilingMetric } from "../../data/metrics.ts";
+import { ceilingMetric, usableCoresMetric } from "../../data/metrics.ts";
 import type { RunFile, Settings } from "../../data/run-file.ts";
 import { ofMetric, type Summary } from "../../data/series.ts";
 import type { Measurement, WithTraits } from "../../data/traits.ts";
@@ -50,7 +50,7 @@ function picturesOf(file: RunFile): Picture[] {
   const isBars = countsOf([...rates, ...speedUps]).length <= barCountsMax;
   const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
     barPanel(
-      `${series}: ceiling ${rateText(median)}`,
+      `${series}: ceiling ${rateText(median)}${usableCoresText(summary, series)}`,
       ofMetric(summary, threadMetric).filter((one) => one.series === series),
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
@@ -99,6 +99,11 @@ function picturesOf(file: RunFile): Picture[] {
   return drawn;
 }
 
+function usableCoresText(summary: readonly Summary[], series: string): string {
+  const cores = ofMetric(summary, usableCoresMetric).find((figure) => figure.series === series);
+  return cores === undefined ? "" : ` on ${cores.median.toFixed(1)} cores`;
+}
+
 function loadOf(shown: readonly Summary[], settings: Settings): string {
   const names = shown.map(({ series }) => series);
   return [
@@ -106,6 +111,7 @@ function loadOf(shown: readonly Summary[], settings: Settings): string {
     names.includes(poolSeries) && "the pool checks signatures",
     shown.some(({ traits }) => traits?.batching !== undefined) &&
       `${settings.nodes} nodes share the cores with their load: ${workloadTitle(settings)}`,
+    settings.processors && `with the threads for contracts that ${settings.processors} processors would get`,
     settings.varied === threadsName && "always on all cores",
     !names.includes(poolSeries) && runsTitle(settings),
   ]

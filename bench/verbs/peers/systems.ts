@@ -5,6 +5,7 @@ import { connect } from "node:http2";
 import { floodCommand } from "../../../client/flood.ts";
 import { plural } from "../../../wire/plural.ts";
 import { at } from "../../data/at.ts";
+import type { PeerLoadName } from "../../data/axes.ts";
 import type { Journal } from "../../data/journal.ts";
 import type { Figure } from "../../data/series.ts";
 import type { Traits } from "../../data/traits.ts";
@@ -14,89 +15,76 @@ import type { Subject } from "../../experiment/treatment.ts";
 import { generatorOf } from "../../load/generator.ts";
 import { createLatencyHistogram, recordMs } from "../../load/hdr.ts";
 import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "../../load/keep-open.ts";
+import type { Target } from "../../load/measure-flood.ts";
 import { payloadOf, transferCall } from "../../load/money-accounts.ts";
 import { runOpenLoop } from "../../load/open-loop.ts";
-import { type Driver, startDriver, type Workload } from "../../load/workloads.ts";
-import { type BenchCluster, startBenchCluster, startLoadedCluster } from "../../testbed/bench-cluster.ts";
+import type { Random } from "../../load/random.ts";
+import type { Driver, Workload } from "../../load/workloads.ts";
+import { type BenchCluster, startLoadedCluster } from "../../testbed/bench-cluster.ts";
 import { type Put, put, putAll } from "../../testbed/peers/etcd-calls.ts";
 import { type EtcdCluster, startEtcdCluster } from "../../testbed/peers/etcd-cluster.ts";
 import { putByH2load } from "../../testbed/peers/h2load.ts";
-import { type PostgresCluster, startPostgresCluster } from "../../testbed/peers/postgres-cluster.ts";
+import { type Postgres, type PostgresCluster, startPostgresCluster } from "../../testbed/peers/postgres-cluster.ts";
 
 export const members = 4;
 export const byH2load = "etcd by h2load";
 export const valueLength = 64;
 
 /** Juno's workload. The others get as many connections as it has keys. With the trait `rate`, commands are sent in an open loop. */
-export type PeerLoad = Load & { readonly traits: Traits; readonly workload: Workload; readonly isHeadline?: boolean };
+export type PeerLoad = Load & { readonly name: PeerLoadName; readonly traits: Traits; readonly workload: Workload };
 
-/** A cluster of Juno under one workload. The others get puts of `bytes`, as long as its commands. */
-type Loaded = { readonly juno: BenchCluster; readonly driver: Driver; readonly bytes: number };
-
-type Others = { readonly etcd: EtcdCluster; readonly postgres: PostgresCluster | undefined };
-
-/** All systems, ready for one workload. */
-export type Systems = Others & Loaded;
+/** All systems, ready for one workload. The others get puts of `bytes`, as long as Juno's commands. */
+export type Systems = {
+  readonly juno: BenchCluster & Target;
+  readonly etcd: EtcdCluster;
+  readonly postgres: PostgresCluster | undefined;
+  readonly bytes: number;
+};
 
 type System = BenchCluster | EtcdCluster | PostgresCluster;
 
 /** For the driver, which warms Juno up. */
 export type PeersSubject = Subject & { readonly systems: Systems };
 
-type FoundPostgres = Parameters<typeof startPostgresCluster>[0];
+type SubjectOf = (load: PeerLoad, postgres: Postgres | undefined) => Promise<PeersSubject>;
 
-export type SharedSystems = AsyncDisposable & {
-  /** The first call starts the systems of all loads. */
-  readonly subjectOf: (load: PeerLoad) => Promise<PeersSubject>;
-  readonly hasFailed: () => boolean;
-};
-
-export function shareSystems(
-  loads: readonly PeerLoad[],
-  postgres: FoundPostgres | undefined,
-  session: Session,
-): SharedSystems {
-  const cleaning = new AsyncDisposableStack();
-  let started: Map<Workload, Systems> | undefined;
-  let hasTried = false;
-  const subjectOf = async ({ workload }: PeerLoad): Promise<PeersSubject> => {
-    hasTried = true;
-    started ??= await startSystems(new Set(loads.map((load) => load.workload)), postgres, cleaning, session);
-    const systems = started.get(workload);
-    if (systems === undefined) throw new Error("assert: each workload has its systems");
-    const { signal, cpuMs } = systems.juno;
-    const generators = [generatorOf(systems.driver, signal)];
+/**
+ * Each workload gets new systems, and those of the previous one stop first. A cluster that has another workload's clients, accounts and
+ * compiled code is about an eighth slower than the one that a user would have.
+ */
+export function systemsByWorkload(session: Session): AsyncDisposable & { readonly subjectOf: SubjectOf } {
+  let cleaning = new AsyncDisposableStack();
+  let current: { readonly workload: Workload; readonly systems: Promise<Systems> } | undefined;
+  const subjectOf: SubjectOf = async (load, postgres) => {
+    if (current?.workload !== load.workload) {
+      await cleaning.disposeAsync();
+      cleaning = new AsyncDisposableStack();
+      current = { workload: load.workload, systems: startSystems(load, postgres, cleaning, session) };
+    }
+    const systems = await current.systems;
+    const { driver, signal, cpuMs } = systems.juno;
+    const generators = [generatorOf(driver, signal)];
     return { systems, generators, signal, cpuMs, [Symbol.asyncDispose]: async () => undefined };
   };
-  const hasFailed = (): boolean => hasTried && started === undefined;
-  return { subjectOf, hasFailed, [Symbol.asyncDispose]: () => cleaning.disposeAsync() };
+  return { subjectOf, [Symbol.asyncDispose]: () => cleaning.disposeAsync() };
 }
 
-/** A workload with an application gets a cluster of its own. */
 async function startSystems(
-  workloads: ReadonlySet<Workload>,
-  postgresFound: FoundPostgres | undefined,
+  { workload, open }: PeerLoad,
+  found: Postgres | undefined,
   cleaning: AsyncDisposableStack,
   session: Session,
-): Promise<Map<Workload, Systems>> {
-  const { engine, signal, set, journal, random } = session;
-  const keys = Math.max(...workloads.values().map((workload) => workload.keys));
-  const etcd = cleaning.use(await startEtcdCluster(members, signal));
-  const postgres = postgresFound && cleaning.use(await startPostgresCluster(postgresFound, keys, signal));
-  const juno = cleaning.use(await startBenchCluster({ set, journal, nodes: members, clients: keys, engine, signal }));
-  const senders = await juno.senders(keys);
-  const load = async (workload: Workload): Promise<Loaded> => {
-    if (workload.application !== undefined) {
-      const store = cleaning.use(await startLoadedCluster({ nodes: members }, workload, session));
-      return { juno: store, driver: store.driver, bytes: keyLength + valueLength };
-    }
-    const accounts = { owners: [at(senders, 0).owner], count: workload.accounts };
-    const { length } = workload.name === "money" ? payloadOf(transferCall(accounts, 0, random)) : floodCommand;
-    return { juno, driver: await startDriver(senders, workload, { random, signal: juno.signal }), bytes: length };
-  };
-  const all = new Map<Workload, Systems>();
-  for (const workload of workloads) all.set(workload, { etcd, postgres, ...(await load(workload)) });
-  return all;
+): Promise<Systems> {
+  const etcd = cleaning.use(await startEtcdCluster(members, session.signal));
+  const postgres = found && cleaning.use(await startPostgresCluster(found, open, session.signal));
+  const juno = cleaning.use(await startLoadedCluster({ nodes: members }, workload, session));
+  return { juno, etcd, postgres, bytes: commandBytes(juno.driver, session.random) };
+}
+
+function commandBytes({ workload, senders }: Driver, random: Random): number {
+  if (workload.application !== undefined) return keyLength + valueLength;
+  if (workload.name !== "money") return floodCommand.length;
+  return payloadOf(transferCall({ owners: [at(senders, 0).owner], count: workload.accounts }, 0, random)).length;
 }
 
 type Measure = (systems: Systems, load: PeerLoad, seconds: number, journal: Journal) => Promise<Figure[]>;
@@ -109,7 +97,8 @@ export const measures: Readonly<Record<"Juno" | "etcd" | "PostgreSQL" | typeof b
 };
 
 /** Only Juno's floods get a limit named: the other systems do not report their threads and syncs. */
-function measureJuno({ juno, driver }: Systems, load: PeerLoad, seconds: number, journal: Journal): Promise<Figure[]> {
+function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number, journal: Journal): Promise<Figure[]> {
+  const { driver } = juno;
   if (load.traits.rate !== undefined) return figuresOf(juno, load, seconds, (count, key) => driver.send(key, count));
   const generators = [generatorOf(driver, juno.signal)];
   const flood = { batched: true, open: load.open, batch: load.perMessage, seconds };
