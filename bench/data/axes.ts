@@ -36,10 +36,10 @@ export const partNames = [
   "throughput",
   "spread",
   "contracts",
-  "flood",
   "host-sizes",
   // The other figures of docs/performance.md.
   "batches",
+  "flood",
   "smallbank",
   "memory",
   "latency",

@@ -31,13 +31,15 @@ import { separateBenchmark, smallbankBenchmark, throughputBenchmark } from "./th
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
-/** Of measurements that the README does not show. Its floods last `floodSeconds`. */
+/** Of the measurements that do not last `floodSeconds`. */
 const seconds = 3;
 /** The fewest whose median ignores one disturbed run. */
 const runs = 3;
+/** Eight slices. A shared processor can stay slow for seconds, so with fewer slices a speed-up may be above the ideal. */
+const speedUpSeconds = 12;
 
-/** A lie, censorship, noise and a restart. `recovery` covers a leader that only stops. */
-const memberFaults = ["equivocate", "censor", "noisy-client", "restart"] as const;
+/** A lie, censorship and a restart. `recovery` covers a leader that only stops. */
+const memberFaults = ["equivocate", "censor", "restart"] as const;
 /** The fewest with which a node starts all its threads for contracts. */
 const manyProcessors = 8;
 
@@ -131,11 +133,11 @@ function partsOf(
       { seconds: floodSeconds, runs, warmUp: 12 },
     ),
     cores: part(coresBenchmark, onFour, { seconds: floodSeconds, runs, accounts: 10_000 }),
-    spread: part(spreadBenchmark, { ...demo, ...loneValidator }),
+    spread: part(spreadBenchmark, { ...demo, ...loneValidator }, { seconds: speedUpSeconds }),
     contracts: part(
       contractsBenchmark,
       { ...common, ...loneValidator, processors: manyProcessors },
-      { cores: [Math.min(manyProcessors, availableProcessors())] },
+      { seconds: floodSeconds, cores: [Math.min(manyProcessors, availableProcessors())] },
     ),
     throughput: mayShare
       ? part(throughputBenchmark, { ...demo, processes: "auto" }, { ...timed, nodes: [4, 16, 64] })

@@ -51,10 +51,12 @@ test("bench all measures the README's figures first", (t) => {
   t.deepEqual([...shown].sort(), publishedParts.slice(0, shown.size).sort());
 });
 
-test("the README's commands have the loads of its pictures, and sizes that they show", (t) => {
+test("the README's commands have the loads of the published pictures, and sizes that they show", (t) => {
   const readme = readFileSync(pages[0] ?? "", "utf8");
   const commands = [...readme.matchAll(/^\S+ bench (?:flood|throughput|hosts|cores) (.*)/gm)].map(([, flags]) => flags);
-  const runs = [...readme.matchAll(/benchmarks\/([\w-]+)\.svg/g)].map(([, name]) => published(name));
+  const names = ["throughput", "spread", "flood", "host-sizes"];
+  for (const [, name] of readme.matchAll(/benchmarks\/([\w-]+)\.svg/g)) t.true(names.includes(name), name);
+  const runs = names.map(published);
   t.is(commands.length, runs.length);
   for (const [place, { benchmark, settings }] of runs.entries())
     for (const [, flag, values] of commands[place].matchAll(/--(?!runs|seconds)(\w+) (\S+)/g))

@@ -48,10 +48,7 @@ export type PeersSubject = Subject & { readonly systems: Systems };
 
 type SubjectOf = (load: PeerLoad, postgres: Postgres | undefined) => Promise<PeersSubject>;
 
-/**
- * Each workload gets new systems, and those of the previous one stop first. A cluster that has another workload's clients, accounts and
- * compiled code is about an eighth slower than the one that a user would have.
- */
+/** Each workload gets new systems, without another one's clients, data and compiled code. Those of the previous one stop first. */
 export function systemsByWorkload(session: Session): AsyncDisposable & { readonly subjectOf: SubjectOf } {
   let cleaning = new AsyncDisposableStack();
   let current: { readonly workload: Workload; readonly systems: Promise<Systems> } | undefined;
