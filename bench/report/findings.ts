@@ -211,21 +211,21 @@ function disturbedPlace(counted: readonly Pick<Observation, "name" | "otherProgr
   return `${new Set(hosts).size === 1 ? "the host" : "the hosts"} ${listed(hosts)}`;
 }
 
-/** The names of each limit: `short` for a table's cell, and `long` for a sentence. */
+/** The name of each limit in a sentence. */
 const resourceNames = {
-  cores: { short: "cores", long: "the machine's cores" },
-  core: { short: "one core", long: "one core" },
-  generator: { short: "load generator", long: "the load generator" },
-  thread: { short: "one thread of a node", long: "one thread of a node" },
-  disk: { short: "disk", long: "the disk" },
-  relays: { short: "relays", long: "the relays that delay the links" },
-  link: { short: "link", long: "a node's link" },
-  none: { short: "nothing full", long: "no single resource" },
-  prices: { short: "offered gas", long: "the followers' bound on the work in a round" },
-  applier: { short: "work ahead", long: "the leader's bound on the work ahead" },
-  window: { short: "window", long: "the bound on the work in each batch" },
-  inFlight: { short: "in flight", long: "the commands in flight" },
-  roundTrips: { short: "round trips or the gateway", long: "round trips or the gateway" },
+  cores: "the machine's cores",
+  core: "one core",
+  generator: "the load generator",
+  thread: "one thread of a node",
+  disk: "the disk",
+  relays: "the relays that delay the links",
+  link: "a node's link",
+  none: "no single resource",
+  prices: "the followers' bound on the work in a round",
+  applier: "the leader's bound on the work ahead",
+  window: "the bound on the work in each batch",
+  inFlight: "the commands in flight",
+  roundTrips: "round trips or the gateway",
 } as const;
 
 export type Limit = Measurement & {
@@ -236,7 +236,6 @@ export type Limit = Measurement & {
   readonly subject: string;
   /** For a bound on work, a sentence that says what helps. */
   readonly advice?: string;
-  readonly short: string;
   readonly long: string;
 };
 
@@ -249,7 +248,7 @@ export function limitsOf(file: RunFile): Limit[] {
   return limited.map((runs) => {
     const limit = findLimit(runs, limited);
     const { name, traits } = at(runs, 0);
-    return { name, ...(traits && { traits }), ...limit, ...resourceNames[limit.resource] };
+    return { name, ...(traits && { traits }), ...limit, long: resourceNames[limit.resource] };
   });
 }
 
@@ -300,7 +299,7 @@ export function limitLine(
   const when = file.settings.fault === undefined ? "" : " before the fault";
   const named = groups.map(([long, all]) => {
     if (2 * all.length > limits.length) return `${limitedBy(file)} ${long}.`;
-    const verdict = long === resourceNames.none.long ? `nothing is full${when}` : `the limit${when} is ${long}`;
+    const verdict = long === resourceNames.none ? `nothing is full${when}` : `the limit${when} is ${long}`;
     return `With ${all.map(labelOf).join(" or ")}, ${verdict}.`;
   });
   const line = named.join(" ");

@@ -20,10 +20,11 @@ export function peersHeadline({ summary, settings, setup }: RunFile): string {
   const moneyRatio = find(ratioMetric("etcd"), "rate", isMoney);
   if (!demo || !money || !latency || !demoRatio || !moneyRatio) return missing;
   return [
-    `**${settings.nodes} nodes on ${setup.cores} cores commit ${rounded(demo)} of the demo's transfers a second** from one client,`,
+    `**${settings.nodes} nodes on ${setup.cores} cores commit ${rounded(demo)} of the demo's transfers a second**,`,
+    `from one client with ${demo.traits?.inFlight} in flight,`,
     `or ${rounded(money)} transfers of the contract \`std/money\` from ${money.traits?.clients} clients.`,
-    `That is ${rounded(demoRatio)} and ${rounded(moneyRatio)} times the rate of etcd.`,
-    `At ${latency.traits?.rate} a second, the median transfer takes **${rounded(latency)} ms**.`,
+    `That is ${rounded(demoRatio)} and ${rounded(moneyRatio)} times the rate of etcd, with clients in Node.js for both.`,
+    `At ${latency.traits?.rate} a second, the median transfer of \`std/money\` takes **${rounded(latency)} ms**.`,
   ].join(" ");
 }
 
@@ -32,7 +33,7 @@ export function coresHeadline(demo: RunFile | undefined, contracts: RunFile): st
   if (ofDemo === undefined || ofContracts === undefined) return missing;
   return [
     `**A node can use up to about ${Math.round(ofDemo.median)} cores for the demo, and ${Math.round(ofContracts.median)} for \`std/money\`.**`,
-    `These are estimates from the time of each thread, on a machine with ${contracts.setup.cores} cores.`,
+    `These are estimates from the time of each thread of a lone validator, on a machine with ${contracts.setup.cores} cores.`,
   ].join(" ");
 }
 

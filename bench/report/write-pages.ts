@@ -66,7 +66,7 @@ const ownBlocks: Readonly<Record<string, Writers>> = {
     ratios: ({ summary }) => markdownTable(ratioTable(summary)),
   },
   contracts: { headline: (file, folder) => coresHeadline(readRun("spread", folder), file) },
-  memory: { layouts: (file) => variantTable(file, "layout", /^greatest memory/) },
+  memory: { layouts: (file) => variantTable(file, "setting", /^greatest memory/) },
   latency: { rates: latencyByRate },
   recovery: { faults: (file) => variantTable(file, "fault", /^(gap|longest wait)/) },
 };

@@ -48,7 +48,7 @@ export type BenchClusterOptions = WithTraits & {
   readonly engine: EngineName;
   /** Verifying threads of each node; as `juno init` chooses unless given. */
   readonly threads?: number | undefined;
-  /** Each node starts the threads for contracts that it would have on a machine with so many. */
+  /** Each node starts the threads that it would have on a machine with so many. */
   readonly processors?: number | undefined;
   /** 1 unless given. */
   readonly clients?: number;

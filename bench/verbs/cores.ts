@@ -55,7 +55,7 @@ export const coresBenchmark: Benchmark<CoresFlags> = {
   pictures,
 };
 
-/** `juno bench all` saves the run with `shortCoresFlags` under this name. */
+/** `juno bench all` saves its run of a lone validator and the demo under this name. */
 export const spreadBenchmark: Benchmark<CoresFlags> = renamed("spread");
 
 /** `juno bench all` saves its run of std/money, with the threads of a larger machine, under this name. */

@@ -1,12 +1,13 @@
 /**
  * `juno bench peers`: Juno next to etcd, which replicates a log by Raft too, but tolerates crashes only, and to PostgreSQL with two standbys.
- * They get one load at a time, in short turns from the same driver. Each turn gives a ratio, in which the machine's changing speed cancels.
+ * They get one load at a time, in short turns from the same driver. Each turn gives a ratio, which the machine's changing speed affects less than a rate.
  */
 
 import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { Stop } from "../../cli/stop.ts";
+import { at } from "../data/at.ts";
 import { type PeerLoadName, peerLoadNames } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
 import { createJournal } from "../data/journal.ts";
@@ -72,21 +73,17 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   }
   if (!hasH2load())
     session.say("peers: etcd is driven from Node only, without h2load (Debian: apt-get install nghttp2-client)");
-  const base = flags.quick ? quick : full;
-  const sizes = {
-    ...base,
-    runs: flags.runs ?? base.runs,
-    seconds: flags.seconds ?? base.seconds,
-    rates: flags.rates ?? base.rates,
-  };
+  const { rates: usualRates, ...base } = flags.quick ? quick : full;
+  const { rates = usualRates } = flags;
+  const sizes = { ...base, runs: flags.runs ?? base.runs, seconds: flags.seconds ?? base.seconds };
   const { keys } = workloadOf({ ...flags, workload: "money" });
   const workload = workloadOf({ ...flags, keys });
   const found = findPostgres();
   if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
   const postgres = found.ok ? found.value : undefined;
   const { only = peerLoadNames } = flags;
-  const loads = loadsOf(workload, flags.workload === undefined, sizes.rates).filter(({ name }) => only.includes(name));
-  if (loads.length === 0) throw new Stop("--workload has only the loads clients and steady; leave it or --only out");
+  const loads = loadsOf(workload, flags.workload === undefined, rates).filter(({ name }) => only.includes(name));
+  if (loads.length === 0) throw new Stop("with --workload, --only can name only clients and steady");
   // A connection runs one transaction at a time. So for PostgreSQL, the load `in-flight` would only repeat the load `clients`.
   const postgresFor = ({ name }: PeerLoad): Postgres | undefined => (name === "in-flight" ? undefined : postgres);
   await using current = systemsByWorkload(session);
@@ -107,14 +104,15 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
         const leadInSeconds = run === 1 ? sizes.firstLeadInSeconds : sizes.leadInSeconds;
         const figures = await measureEach(names, systems, load, { ...sizes, leadInSeconds }, session);
         rows.push(...rowsOf(run, load, figures));
-        const rates = [...figures].map(([name, [rate]]) => `${name} ${Math.round(rate?.[2] ?? 0)}/s`);
-        session.say(`run ${run} of ${sizes.runs}, ${nameOf(load.traits)}: ${rates.join("; ")}`);
+        const answered = [...figures].map(([name, [rate]]) => `${name} ${Math.round(rate?.[2] ?? 0)}/s`);
+        session.say(`run ${run} of ${sizes.runs}, ${nameOf(load.traits)}: ${answered.join("; ")}`);
       },
     };
   });
   const settings = {
-    ...settingsOf(workload),
+    ...settingsOf(at(loads, 0).workload),
     ...sizes,
+    ...(only.includes("steady") && { rates }),
     ...(flags.only && { only }),
     nodes: members,
     etcd: version.value,
@@ -161,7 +159,7 @@ const postgresNote =
 const notes = [
   "etcd tolerates crash faults only, and checks no client's signature; each member syncs its log.",
   "Juno tolerates Byzantine faults: every node checks every client's signature and syncs its log, and the client waits for f+1 equal signed answers.",
-  "each load had new, warm systems, which got commands of the same size in turns; a ratio is the median of the turns' ratios.",
+  "each flood had new systems, which got commands of the same size in turns; a ratio is the median of the turns' ratios.",
   "the clients are one Node process on the same processors, so its own time limits the rates too; h2load takes less, and puts one key.",
 ];
 
@@ -223,6 +221,7 @@ export function rowsOf(run: number, { traits }: PeerLoad, all: ReadonlyMap<Syste
 
 function pictures({ benchmark, setup, settings, summary }: RunFile): Picture[] {
   const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
+  if (rates.length === 0) return [];
   const heading = {
     question: "How does Juno compare with systems that tolerate only crashes?",
     load: `each system gets the same floods in turn; ${runsTitle({ runs: settings.runs ?? 1 })}. The limits are Juno's`,

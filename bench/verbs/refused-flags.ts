@@ -17,6 +17,7 @@ export type GivenFlags = Pick<SweepFlags, "generators" | "payload" | "against"> 
     readonly down?: number | readonly number[];
     readonly fault?: readonly Fault[];
     readonly via?: readonly Via[];
+    readonly only?: readonly string[];
   };
 
 /** Words of `factsOf` that must not all hold. In place of a word, a list stands for any of its words. */
@@ -85,6 +86,8 @@ const refusals: readonly Refusal[] = [
   ],
   [["bench peers", "--workload balances"], "etcd gets writes only; use --workload money or demo"],
   [["bench peers", "own workload"], "etcd cannot run your workload; use --workload money or demo"],
+  [["bench peers", "--rates", "no steady load"], "--rates is for the load steady; add that to --only"],
+  [["--processors", "no validator"], "--processors is for the part validator; add that to --only"],
 
   [["--application", "no own workload"], "an application has commands of its own; give them with --workload FILE.mjs"],
   ...workloadNames.map(
@@ -120,6 +123,8 @@ function factsOf(verb: string, flags: GivenFlags, settings: NodeSettings): Set<s
     "nodes down": [down].flat().some((count) => count > 0),
     "less than a window": 1000 * seconds < windowMs,
     "an audited fault": fault.some((name) => verb !== "recovery" || isAudited(name)),
+    "no steady load": flags.only?.includes("steady") === false,
+    "no validator": flags.only?.includes("validator") === false,
     "only keyed": flags.via?.join() === "keyed",
   };
   const ofFlags = Object.entries<unknown>(flags)

@@ -103,7 +103,7 @@ test("the floods before different faults have one load, and get one verdict", (t
 test("limits and warnings have a short form of their own for cells and captions", (t) => {
   const run = runOn("tmpfs (in memory)", 3, "packed", 16);
   t.like(limitsOf(run), [
-    { name: "a", resource: "inFlight", share: 0.3, short: "in flight", long: "the commands in flight" },
+    { name: "a", resource: "inFlight", share: 0.3, long: "the commands in flight" },
     { name: "b", resource: "thread", share: 0.97 },
   ]);
   t.deepEqual(captionWarningsOf(run), [

@@ -24,6 +24,7 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "flood --workload @empty.mjs": /must export a function next/,
   "flood --application @load.mjs": /--workload FILE/,
   "flood --workload balances --audit": /leave out --audit/,
+  "cores --only pool --processors 8": /for the part validator/,
   "flood --down 2": /use --nodes 7/,
   "flood --set nonsense": /write KEY=VALUE/,
   "flood --set verifier.threads=many": /must be a whole number/,

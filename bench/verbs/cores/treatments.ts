@@ -280,7 +280,7 @@ function clusterSubject(plan: Plan, session: Session, set: readonly string[], in
   });
   return {
     variant: { traits: { subject: "cluster", nodes: flags.nodes }, nodes: flags.nodes, set },
-    use: { ...flags, workload },
+    use: { ...flags, workload, processors: undefined },
     floods: { batched, single },
     counts: plan.processors === undefined ? plan.nodeCounts : plan.counts,
     spare: [],

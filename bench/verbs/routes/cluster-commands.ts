@@ -79,7 +79,7 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
       only: namesFlag("Only these parts", coresPartNames),
       audit: sweepFlags.audit,
       cores: listFlag("How many cores (1, 2, 3, 4, 8, ... and all); without taskset, verifying threads", 1, 1024),
-      processors: countFlag("Start the threads for contracts that a machine with so many would have", 1, 1024),
+      processors: countFlag("The lone validator starts the threads that it would have with so many", 1, 1024),
       ...extentFlags,
       ...workloadFlags,
       ...nodeFlags,
