@@ -20,7 +20,7 @@ function afterEmptyLine(table: readonly string[][]): string[][] {
 
 /** Each ratio is the median of the turns' own ratios. A ratio of two medians could compare a slow minute with a fast one. */
 export function ratioTable(summary: readonly Summary[]): string[][] {
-  const peers = systemsOf(summary).filter((system) => system !== "Juno");
+  const peers = systemsOf(ofMetric(summary, "rate")).filter((system) => system !== "Juno");
   const lineOf = (own: Summary, title: string): string[] => [
     `${own.x}: ${title}`,
     shown(own.median),
@@ -61,16 +61,16 @@ function tableOf(
   figures: readonly Summary[],
   cell: (load: Summary["x"], system: string) => string,
 ): string[][] {
-  const systems = [...new Set(figures.map(({ series }) => series))];
+  const systems = systemsOf(figures);
   const loads = [...new Set(figures.map(({ x }) => x))];
   return [[title, ...systems], ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))])];
 }
 
-function systemsOf(summary: readonly Summary[]): string[] {
-  return [...new Set(ofMetric(summary, "rate").map(({ series }) => series))];
+function systemsOf(figures: readonly Summary[]): string[] {
+  return [...new Set(figures.map(({ series }) => series))];
 }
 
-function isFlood({ traits }: Summary): boolean {
+export function isFlood({ traits }: Summary): boolean {
   return traits?.rate === undefined;
 }
 

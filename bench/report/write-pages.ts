@@ -58,13 +58,11 @@ type Writers = Readonly<Record<string, (file: RunFile, folder: string) => string
 const ownBlocks: Readonly<Record<string, Writers>> = {
   peers: {
     headline: peersHeadline,
-    ratios: ({ summary }) => markdownTable(ratioTable(summary)),
+    ratios: peerRatios,
     rates: ({ summary }) => markdownTable(rateTable(summary)),
     steady: ({ summary }) => markdownTable(latencyTable(summary)),
   },
-  batches: {
-    ratios: ({ summary }) => markdownTable(ratioTable(summary)),
-  },
+  batches: { ratios: peerRatios },
   contracts: { headline: (file, folder) => coresHeadline(readRun("spread", folder), file) },
   memory: { layouts: (file) => variantTable(file, "setting", /^greatest memory/) },
   latency: { rates: latencyByRate },
@@ -102,6 +100,10 @@ export function writeBlock(run: string, blocks: string, folder: string = publish
     .map((block) => blockOf(file, block, folder))
     .filter((text) => text !== "")
     .join("\n\n");
+}
+
+function peerRatios({ summary }: RunFile): string {
+  return markdownTable(ratioTable(summary));
 }
 
 function readRun(run: string, folder: string): RunFile | undefined {

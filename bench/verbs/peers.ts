@@ -6,7 +6,6 @@
 import { join } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
-import { Stop } from "../../cli/stop.ts";
 import { at } from "../data/at.ts";
 import { type PeerLoadName, peerLoadNames } from "../data/axes.ts";
 import { packageRoot } from "../data/installation.ts";
@@ -20,7 +19,7 @@ import type { Treatment } from "../experiment/treatment.ts";
 import type { WorkloadFlags } from "../load/load-flags.ts";
 import { demoOf, settingsOf, type Workload, workloadOf } from "../load/workloads.ts";
 import { dotPanel, type Picture, picture } from "../report/charts.ts";
-import { peerTables, ratioMetric } from "../report/peer-tables.ts";
+import { isFlood, peerTables, ratioMetric } from "../report/peer-tables.ts";
 import { runsTitle } from "../report/titles.ts";
 import { findEtcd } from "../testbed/peers/etcd-cluster.ts";
 import { hasH2load } from "../testbed/peers/h2load.ts";
@@ -83,7 +82,6 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   const postgres = found.ok ? found.value : undefined;
   const { only = peerLoadNames } = flags;
   const loads = loadsOf(workload, flags.workload === undefined, rates).filter(({ name }) => only.includes(name));
-  if (loads.length === 0) throw new Stop("with --workload, --only can name only clients and steady");
   // A connection runs one transaction at a time. So for PostgreSQL, the load `in-flight` would only repeat the load `clients`.
   const postgresFor = ({ name }: PeerLoad): Postgres | undefined => (name === "in-flight" ? undefined : postgres);
   await using current = systemsByWorkload(session);
@@ -220,7 +218,7 @@ export function rowsOf(run: number, { traits }: PeerLoad, all: ReadonlyMap<Syste
 }
 
 function pictures({ benchmark, setup, settings, summary }: RunFile): Picture[] {
-  const rates = ofMetric(summary, "rate").filter(({ traits }) => traits?.rate === undefined);
+  const rates = ofMetric(summary, "rate").filter(isFlood);
   if (rates.length === 0) return [];
   const heading = {
     question: "How does Juno compare with systems that tolerate only crashes?",

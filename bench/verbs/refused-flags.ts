@@ -86,6 +86,7 @@ const refusals: readonly Refusal[] = [
   ],
   [["bench peers", "--workload balances"], "etcd gets writes only; use --workload money or demo"],
   [["bench peers", "own workload"], "etcd cannot run your workload; use --workload money or demo"],
+  [["bench peers", "--workload", "a fixed load"], "with --workload, --only can name only clients and steady"],
   [["bench peers", "--rates", "no steady load"], "--rates is for the load steady; add that to --only"],
   [["--processors", "no validator"], "--processors is for the part validator; add that to --only"],
 
@@ -124,6 +125,7 @@ function factsOf(verb: string, flags: GivenFlags, settings: NodeSettings): Set<s
     "less than a window": 1000 * seconds < windowMs,
     "an audited fault": fault.some((name) => verb !== "recovery" || isAudited(name)),
     "no steady load": flags.only?.includes("steady") === false,
+    "a fixed load": flags.only?.some((name) => name !== "clients" && name !== "steady"),
     "no validator": flags.only?.includes("validator") === false,
     "only keyed": flags.via?.join() === "keyed",
   };
