@@ -11,6 +11,7 @@ import test from "ava";
 import { keepOpen } from "../../bench/load/keep-open.ts";
 import { decodeStatus, encodePut, encodeTransaction, put } from "../../bench/testbed/peers/etcd-calls.ts";
 import { nextPut } from "../../bench/verbs/peers/systems.ts";
+import { requireCompatible } from "../../bench/verbs/refused-flags.ts";
 import { floodCommand } from "../../client/flood.ts";
 
 const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
@@ -26,6 +27,12 @@ test("without etcd, juno bench peers says in one line how to install it", (t) =>
   t.is(stdout, "");
   t.is(stderr, "peers: etcd is not installed (Debian: apt-get install etcd-server)\n");
   t.deepEqual(readdirSync(empty), []);
+});
+
+test("with --workload, a load that has its own workload is refused", (t) => {
+  const check = (...only) => requireCompatible("peers", { workload: "demo", only }, new Map());
+  t.throws(() => check("clients", "batches"), { message: /--only can name only clients and steady/ });
+  t.notThrows(() => check("clients", "steady"));
 });
 
 test("messages for etcd have its field numbers", (t) => {

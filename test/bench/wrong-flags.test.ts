@@ -25,7 +25,6 @@ const refusals: Readonly<Record<string, RegExp>> = {
   "flood --application @load.mjs": /--workload FILE/,
   "flood --workload balances --audit": /leave out --audit/,
   "cores --only pool --processors 8": /for the part validator/,
-  "peers --workload demo --only clients,batches": /--only can name only clients and steady/,
   "flood --down 2": /use --nodes 7/,
   "flood --set nonsense": /write KEY=VALUE/,
   "flood --set verifier.threads=many": /must be a whole number/,
