@@ -261,7 +261,7 @@ function prunings(rows: readonly StatusRow[]): string[] {
   const unknown = rows.filter(({ status }) => status === undefined || status.starting !== undefined);
   if (unknown.length > 0) {
     const names = nameList(unknown.map(({ name }) => name));
-    return [`the nodes that answer lack entries up to ${first - 1}; ${names} may have them, but keep the archives`];
+    return [`the nodes that are ready lack entries up to ${first - 1}; ${names} may have them, but keep the archives`];
   }
   return [
     `no node has the whole log: entries up to ${first - 1} are only in archives or a predecessor's ledger, so keep these`,
