@@ -65,7 +65,7 @@ export type Verified = Outcome &
     readonly time?: string;
     /** Set for the receipt of a past entry. */
     readonly isResultProved?: true;
-    /** The entry repeats an earlier command, and had no effect. `ok` is false. */
+    /** The entry had no effect: its request was repeated or came too late. `ok` is false. */
     readonly repeat?: true;
   };
 
@@ -118,7 +118,7 @@ function pastResultOf(members: Members, entry: ReportedEntry, called?: ModuleInt
   const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);
   const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true } as const;
   if (outcome.length === 0) {
-    const text = "The entry had no effect: its request number was used before";
+    const text = "The entry had no effect: its request was repeated or came too late";
     return { ok: true, value: { ...shown, repeat: true, ok: false, text, changes: [] } };
   }
   const read = readOutcome(outcome);

@@ -25,7 +25,7 @@ export type ReportedEntry = {
   readonly index: number;
   /** The envelope that the entry's client signed. */
   readonly signed: string;
-  /** Empty if the entry repeats an earlier command. */
+  /** Empty if the request was repeated or came too late. */
   readonly outcome: string;
   /** The index of the first entry in the outcome tree. */
   readonly first: number;

@@ -200,7 +200,7 @@ export type Entry = {
   readonly ok?: boolean;
   readonly text?: string;
   readonly changes?: readonly Change[];
-  /** The entry repeats an earlier command and had no effect. */
+  /** The entry had no effect: its request was repeated or came too late. */
   readonly repeat?: true;
   /** With `typed`, like the fields below. Arguments that do not fit the command are a list of their bytes. */
   readonly call?: {

@@ -26,6 +26,9 @@ export type EntriesFlags = GatewayFlags & {
   readonly output: OutputForm | "csv";
 };
 
+/** Such an entry does not show that its command has run: the request may have been below the client's window. */
+const withoutOutcome = "no effect: repeated or too late";
+
 type Page = { entries: Entry[]; last: number; next: number; timedUpTo?: number; warnings?: string[] };
 
 type Named = Entry & { readonly clientName?: string | undefined };
@@ -122,13 +125,13 @@ async function newestPages(gateway: Gateway, count: number, filter: EntryFilter,
 }
 
 function cellsOf({ index, time, client, command, ok, text, clientName }: Named): CsvCell[] {
-  return [index, time ?? null, client, command, ok ?? null, text ?? "a repeat, without effect", clientName ?? null];
+  return [index, time ?? null, client, command, ok ?? null, text ?? withoutOutcome, clientName ?? null];
 }
 
 function textOf(entry: Entry, output: OutputForm, isFirst: boolean): string {
   if (output === "ndjson") return `${JSON.stringify(entry)}\n`;
   if (output === "json") return `${isFirst ? "[" : ","}\n${JSON.stringify(entry)}`;
-  const { index, time = "no time", command, ok, text = "a repeat, without effect" } = entry;
+  const { index, time = "no time", command, ok, text = withoutOutcome } = entry;
   const result = `${ok === false ? "REFUSED: " : ""}${text.split("\n", 1)[0]}`;
   return `${visible(`${String(index).padStart(8)}  ${time}  ${command}  ->  ${result}`)}\n`;
 }

@@ -147,7 +147,7 @@ function Row({ entry, types }: { readonly entry: Entry; readonly types: Types })
 
 function resultOf(entry: Entry, members: readonly Member[], types: Types): ComponentChild {
   const { ok, repeat, text = "", changes = [], rows, events = [] } = entry;
-  if (repeat === true) return "repeats an earlier request";
+  if (repeat === true) return "no effect: repeated or too late";
   if (ok === false) return `refused: ${refusalOf(text)}`;
   const legs = typedEvents(types, events)
     .filter(({ name }) => name === `${booksModule}.Line`)

@@ -86,7 +86,7 @@ function Summary({ entry, types }: Props): ComponentChild {
 }
 
 function resultOf({ ok, repeat, text = "", value, call }: Entry, types: Types): ComponentChild {
-  if (repeat === true) return "None: the entry repeats an earlier request";
+  if (repeat === true) return "None: the request was repeated or came too late";
   if (ok === false) return h("span", { class: "said-bad" }, `Refused: ${refusalOf(text)}`);
   if (text.startsWith("() for")) return "Done";
   if (call === undefined || value === undefined) return isolated(readable(text.split("\n")[0] ?? "") || "Done");

@@ -204,7 +204,10 @@ export const entrySchema: z.ZodType<Api.Entry> = z
     ok: z.boolean().exactOptional().describe("Absent with `repeat`."),
     text: z.string().exactOptional(),
     changes: z.array(change).exactOptional(),
-    repeat: z.literal(true).exactOptional().describe("The entry repeats an earlier command and had no effect."),
+    repeat: z
+      .literal(true)
+      .exactOptional()
+      .describe("The entry had no effect: its request was repeated or came too late."),
     call: z
       .object({ module: z.string(), command: z.string(), args: jsonValueSchema })
       .exactOptional()

@@ -15,7 +15,7 @@ export type Chunk = {
   readonly terms: readonly Term[];
   /** As their clients signed them. */
   readonly commands: readonly Uint8Array[];
-  /** Undefined for a command that repeats an earlier one, and had no effect. */
+  /** Undefined for a request that was repeated or came too late, and had no effect. */
   readonly outcomes: readonly (Uint8Array | undefined)[];
   /** For the last entry. */
   readonly certificate: Certificate | undefined;

@@ -97,6 +97,15 @@ test("a repeat has a receipt that says so", (t) => {
   t.like(accepted(check(receiptOf(log, index))), { repeat: true, ok: false });
 });
 
+test("the receipt of a request below the window does not claim that it ran before", (t) => {
+  const log = reportedLog(t);
+  append(log, clientCommand(6_000_000, "CreateAccount A1"));
+  const index = append(log, clientCommand(1, "CreateAccount A2"));
+  round(log, start);
+  const text = "The entry had no effect: its request was repeated or came too late";
+  t.like(accepted(check(receiptOf(log, index))), { repeat: true, ok: false, text });
+});
+
 test("forged receipts are refused", (t) => {
   const log = reportedLog(t);
   create(log);

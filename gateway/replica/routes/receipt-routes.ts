@@ -31,7 +31,7 @@ const receiptSchema = z.union([
     ...common,
     index: z.int(),
     signed: base64.describe("The envelope that the entry's client signed."),
-    outcome: base64.describe("Empty if the entry repeats an earlier command."),
+    outcome: base64.describe("Empty if the request was repeated or came too late."),
     first: z.int().describe("The index of the first entry in the outcome tree."),
     reports: z.array(z.object({ signed: base64, path: z.array(z.string()).exactOptional() })),
   }),
