@@ -1,4 +1,4 @@
-/** The commands of docs/benchmarking.md, and those of the README to which it refers, with the smallest loads. */
+/** The commands of docs/benchmarking.md, and the first ones of the README, with the smallest loads. */
 import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -17,7 +17,7 @@ const section = (heading: string) => blocksOf("docs/benchmarking.md", "console",
 const [batchLimit = "", clusterSize = ""] = section("Settings and sweeps");
 const [sizes = "", curves = ""] = section("Cluster size");
 const [liar = "", rates = ""] = section("Faulty members");
-const cores = fromReadme("bench cores");
+const cores = fromReadme("bench cores").replace(/--only \S+/, "--only validator,pool");
 const reader = newReader();
 
 test.before(() => {
@@ -56,7 +56,9 @@ test.serial("a launch in shared processes", async (t) => {
 });
 
 test.serial("throughput by cluster size", async (t) => {
-  const block = fromReadme("bench throughput").replace("4,8,16,32,64", "4").replace(" --seconds 5 --runs 1", "");
+  const block = fromReadme("bench throughput")
+    .replace(/--nodes \S+/, "--nodes 4")
+    .replace(" --seconds 5 --runs 1", "");
   t.is((await seriesOf(t, block, small, "grown", "throughput")).length, 2);
   t.is((await seriesOf(t, sizes.replace("4,8,16", "1"), small, "alone", "throughput")).length, 2);
 });
@@ -76,7 +78,7 @@ test.serial("SmallBank by cluster size", async (t) => {
 });
 
 test.serial("floods by the commands in flight", async (t) => {
-  const block = fromReadme("bench flood").replace("1,8,64,512,4096", "1,8");
+  const block = fromReadme("bench flood").replace(/--open \S+/, "--open 1,8");
   t.deepEqual(await seriesOf(t, block, `${small} -n 1`, "floods", "throughput"), ["open=1", "open=8"]);
 });
 
